@@ -1,7 +1,7 @@
 /** The commonest commands, each about one team. In their order they leave the company as it was, so that they can be repeated. */
 import { personName, teamName } from "./teams.ts";
 
-export type Actor = "administrator" | "member";
+export type Actor = "administrator" | "member" | "lead";
 
 export interface TimedCommand {
   readonly name: string;
@@ -35,6 +35,8 @@ export function commandsOf(round: number): readonly TimedCommand[] {
     { name: "kv share (list)", actor: "administrator", args: ["kv", "share", FOLDER] },
     command("administrator", "kv share", FOLDER, GUEST, "viewer"),
     command("administrator", "kv unshare", FOLDER, GUEST),
+    { name: "kv share -app", actor: "lead", args: ["kv", "share", "-app=approle", FOLDER, "shop", "viewer"] },
+    command("lead", "kv unshare", FOLDER, "application:shop"),
     command("administrator", "group add", TEAM, GUEST),
     command("administrator", "group list", TEAM),
     command("administrator", "group remove", TEAM, GUEST),

@@ -36,8 +36,8 @@ export class CompanyBuilder {
     this.#address = address;
   }
 
-  /** Returns the tokens of an administrator and of a member of the first team. */
-  async build({ people, secretsOfATeam }: CompanyPlan): Promise<{ administrator: string; member: string }> {
+  /** Returns the tokens of an administrator, and of a member and the lead of the first team. */
+  async build({ people, secretsOfATeam }: CompanyPlan): Promise<Record<"administrator" | "member" | "lead", string>> {
     for (const type of ["oidc", "userpass", "approle"]) await this.#send(`sys/auth/${type}`, { type });
     const { accessor } = (await this.#send("sys/auth/oidc")).data;
     await inParallel(people / PEOPLE_OF_A_TEAM, async (number) => {
@@ -50,9 +50,12 @@ export class CompanyBuilder {
     const everything = 'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"] }';
     await this.#send("sys/policies/acl/administrator", { policy: everything });
     const administrator = await this.#send("identity/entity", { name: "administrator", policies: ["administrator"] });
+    await this.#send("sys/policies/acl/lead", { policy: leadPolicyOf(teamName(0)) });
+    const lead = await this.#send("identity/entity", { name: "lead", policies: ["lead"] });
     const member = await this.#send(`identity/entity/name/${personName(teamName(0), 0)}`);
     return {
       administrator: await this.#logIn("administrator", administrator.data.id),
+      lead: await this.#logIn("lead", lead.data.id),
       member: await this.#logIn("member", member.data.id),
     };
   }
@@ -106,6 +109,13 @@ export function teamName(number: number): string {
 
 export function personName(team: string, number: number): string {
   return `${team}-person-${number}`;
+}
+
+function leadPolicyOf(team: string): string {
+  return [
+    `path "sys/shares/secret/${team}/*" { capabilities = ["read", "list", "update", "delete"] }`,
+    `path "secret/+/${team}/*" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }`,
+  ].join("\n");
 }
 
 function policyOf(team: string): string {

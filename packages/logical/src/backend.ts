@@ -5,6 +5,7 @@
 
 import { assert } from "@strongroom/runtime";
 import type { AffectedSecret, SecretAction, SecretState } from "./affected-secret.ts";
+import type { ApplicationLoginHooks } from "./application-logins.ts";
 import type { BridgeHooks } from "./bridge-hooks.ts";
 import type { SecretVersion, Watchable } from "./change.ts";
 import type { EngineTransactions, RevokeContext } from "./effect.ts";
@@ -274,6 +275,8 @@ export interface Backend {
   readonly irrevocable?: IrrevocableHooks;
   /** Set by an auth method whose `stored` users have passwords, and log in at `login/NAME`. */
   readonly passwords?: PasswordHooks;
+  /** Set by an auth method in which the server can make the login of an application. */
+  readonly applicationLogins?: ApplicationLoginHooks;
   /** Set by a backend whose credentials an import leaves at the old server. */
   readonly bridge?: BridgeHooks;
   /** True if an imported object has the key that its import lacked. For keys that arrive at another path than their object's. */

@@ -365,6 +365,26 @@ describe("the sharing of a folder", () => {
     await expect(site.read("secret/data/crew/db", { token })).rejects.toThrow("permission denied");
   });
 
+  it("lets a lead connect an application, and end it", async () => {
+    await put("led/db", { a: "1" });
+    const lead = await site.tokenWith({
+      "sys/shares/secret/led/*": "read list update delete",
+      "secret/+/led/*": "create read update patch delete list",
+    });
+    await site.open("secrets/secret/led/", lead);
+    await press("Share");
+    await press("Application");
+    await fill({ Name: "job" });
+    await press("Create access");
+    await sees("It contains the credential, and is shown only once.");
+    const [token = ""] = /hvs\.[\w.-]+/.exec(await copied("the line")) ?? [];
+    expect(await site.read("secret/data/led/db", { token })).toMatchObject({ data: { a: "1" } });
+    await press("End the access of job");
+    await confirm("End access");
+    await sees("Ended: the application job has no share that reaches secret/led/.", "Not searched:");
+    await expect(site.read("secret/data/led/db", { token })).rejects.toThrow("permission denied");
+  });
+
   it("gives an application a token for a time, and makes changes need approval", async () => {
     await site.person("ida");
     await put("service/db", { a: "1" });

@@ -22,6 +22,8 @@ const CASES = [
   "an invitation is accepted",
   "an invitation ends with its inviter's authority",
   "a share gives access",
+  "a lead connects an application",
+  "a lead is refused a credential",
   "a deny holds against a share",
   "a share ends by itself",
   "a folder's switch gates a write",

@@ -4,6 +4,7 @@ import { type Backend, type BackendFactory, defineBackend, type RequestContext, 
 import { bridged } from "@strongroom/logical/bridge";
 import { lockedNames, unlock } from "../common/lockout.ts";
 import { movedRoleLogin, renewedBy, roleHooks } from "../common/login-roles.ts";
+import { APPLICATION_LOGINS } from "./application-logins.ts";
 import { APPROLE_BRIDGE } from "./bridge.ts";
 import { isDestroyed } from "./destroyed-row.ts";
 import { IMPORTED_SECRET_IDS } from "./imported-secret-ids.ts";
@@ -45,6 +46,7 @@ const approle: Backend = defineBackend({
     }),
   ),
   ...bridged(APPROLE_BRIDGE),
+  applicationLogins: APPLICATION_LOGINS,
   credentials: SECRET_IDS,
   importedSecretIds: IMPORTED_SECRET_IDS,
   importedLogin(storage, { data, metadata }) {

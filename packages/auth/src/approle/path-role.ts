@@ -104,7 +104,7 @@ function write(context: RequestContext, fields: RoleFields, source?: string): Lo
   return { kind: "empty" };
 }
 
-function newRole({ entropy }: RequestContext): RoleRow {
+export function newRole({ entropy }: Pick<RequestContext, "entropy">): RoleRow {
   return {
     number: toHex(entropy.bytes(16)),
     roleId: randomUuid(entropy),

@@ -20,13 +20,28 @@ export async function putShare(
   services: ReviewServices,
   context: SystemContext,
   named: Named,
+  wish: Wish,
+): Promise<LogicalResponse> {
+  requireShareable(named);
+  return await storeShare(services, context, named, await requireGiver(services, context, named), wish);
+}
+
+/** Throws `LogicalError`. */
+export function requireShareable(named: Named): void {
+  const refusal = whyUnshareable(named);
+  if (refusal !== undefined) throw invalid(`the folder cannot be shared: ${refusal}`);
+}
+
+/** Works like `putShare`, for a caller that has checked the folder and the giver. */
+export async function storeShare(
+  services: ReviewServices,
+  context: SystemContext,
+  named: Named,
+  { origin, term }: Awaited<ReturnType<typeof requireGiver>>,
   { askedMs, endText, merges }: Wish,
 ): Promise<LogicalResponse> {
   const { transaction: tx } = context;
   const { mount, folder, role } = named;
-  const refusal = whyUnshareable(named);
-  if (refusal !== undefined) throw invalid(`the folder cannot be shared: ${refusal}`);
-  const { origin, term } = await requireGiver(services, context, named);
   const { holder, stored } = lookUp({ services, tx }, named);
   if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
   await requireOtherNames(services, context, named, { holder, operation: "update" });

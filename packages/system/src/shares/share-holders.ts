@@ -28,10 +28,14 @@ export const APPLICATION_PREFIX = "share/";
 
 const KIND = /^(person|entity|group|policy):(.+)$/s;
 const APPLICATION = /^application:([a-z0-9-]{1,64})$/i;
-/** Follows `share/NAME-` in the name of an application's policy. */
-const APPLICATION_SUFFIX = /^(?:viewer|editor)-[0-9a-z]{1,32}$/;
+const APPLICATION_POLICY = /^share\/([a-z0-9-]{1,64})-(?:viewer|editor)-[0-9a-z]{1,32}$/;
 const ID = /^\w[\w.-]{0,63}$/;
 const GENERATED_GROUP = /^group_[0-9a-f]{8}/;
+
+/** Returns the name of the application that a policy stands for. */
+export function applicationOf(policy: string): string | undefined {
+  return APPLICATION_POLICY.exec(policy)?.[1];
+}
 
 /** Follows merges and new names. */
 export function currentHolder(scope: Scope, holder: ShareHolder): CurrentHolder {
@@ -79,7 +83,7 @@ export async function searchHolder(
   const folders = new Map<string, readonly string[]>();
   for (const id of await services.policies.namesBelow(tx, prefix)) {
     await tx.pacer.step();
-    if (!APPLICATION_SUFFIX.test(id.slice(prefix.length)) || !services.policies.exists(tx, id)) continue;
+    if (applicationOf(id) !== name || !services.policies.exists(tx, id)) continue;
     const paths = services.shares.of(tx, { kind: "policy", id }).flatMap(({ mountUuid, folder }) => {
       const mount = services.mounts.all(tx, "read").enabled(mountUuid);
       return mount === undefined ? [] : pathOfFolder({ mount, folder });

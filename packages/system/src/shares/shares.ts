@@ -1,15 +1,25 @@
 /** `sys/shares/FOLDER/ROLE:HOLDER`: the folder comes first, so that one rule can let a team lead share it. */
 
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { escapedPolicies, judgeMove, lastingAcl, sectionsOf } from "@strongroom/core/shares";
-import { type Fields, type LogicalResponse, type Operation, type Touch, withWarnings } from "@strongroom/logical";
+import { escapedPolicies, judgeMove, lastingAcl, type SharedFolder, sectionsOf } from "@strongroom/core/shares";
+import {
+  type Fields,
+  invalidField,
+  type LogicalResponse,
+  NEW_NAME,
+  type Operation,
+  type Touch,
+  withWarnings,
+} from "@strongroom/logical";
 import type { ReviewServices } from "../access/review.ts";
 import { expiryOf, SETTING_FIELDS } from "../policies/policy-settings.ts";
+import { applicationShare, connectApplication, endApplication } from "./application.ts";
+import { type CredentialWish, credentialTouch } from "./application-credential.ts";
 import { requireGiver, requireOtherNames } from "./giver.ts";
 import { lookUp, type Named, namedBy, noHolder, requireNamed } from "./named-share.ts";
 import { putShare } from "./put-share.ts";
 import { approverConditions } from "./share-conditions.ts";
-import { type Scope, searchHolder } from "./share-holders.ts";
+import { APPLICATION_PREFIX, type CurrentHolder, type Scope, searchHolder } from "./share-holders.ts";
 import { folderAt, holderBody, shareBody, shareList } from "./share-list.ts";
 
 const FIELDS = {
@@ -19,13 +29,28 @@ const FIELDS = {
       "The folder with its mount, then viewer, editor or approver, a colon, and the holder: secret/shop/viewer:ann. A list takes only the folder.",
     default: "",
   },
-  ttl: { type: "duration", description: "The time after which the share ends. By default it lasts." },
+  ttl: {
+    type: "duration",
+    description: "The time after which the share, or else the credential, ends. By default it lasts.",
+  },
   expiration: SETTING_FIELDS.expiration,
   merge: {
     type: "bool",
     description:
       "Keep a later end that the holder has. A share without an end also replaces the holder's other role, which needs delete on that one.",
     default: false,
+  },
+  credential: {
+    type: "string",
+    choices: ["token", "approle"],
+    description:
+      "For the holder application:NAME: create the application unless the folder has it, and return a new token, or a role_id and a secret_id.",
+    default: "",
+  },
+  auth_path: {
+    type: "string",
+    description: "For the credential approle: the path of the auth method.",
+    default: "approle",
   },
   find: {
     type: "string",
@@ -52,9 +77,13 @@ export function sharesPath(services: ReviewServices): SystemPath {
       class: "access",
       rehearses: true,
       sharesRows: "one row lists the shares of a holder",
-      touches: (context, fields, operation) => touchesOf(namedBy(scopeOf(context), fields.get("path")), operation),
+      touches: (context, fields, operation) => [
+        ...touchesOf(namedBy(scopeOf(context), fields.get("path")), operation),
+        ...(fields.get("credential") === "" ? [] : [credentialTouch(credentialOf(fields))]),
+      ],
     },
     access: "policy",
+    returnsSecrets: ["role_id", "secret_id"],
     conditions: approverConditions(services),
     fields: FIELDS,
     operations: {
@@ -76,7 +105,12 @@ export function sharesPath(services: ReviewServices): SystemPath {
       update: {
         summary: "Share a folder, or name an approver of its changes.",
         handler: (context, fields) => {
-          return putShare(services, context, requireNamed(scopeOf(context), fields.get("path")), {
+          const named = requireNamed(scopeOf(context), fields.get("path"));
+          if (fields.get("credential") !== "") {
+            if (fields.has("expiration")) throw invalidField("a credential takes ttl, and no expiration");
+            return connectApplication(services, context, named, credentialOf(fields));
+          }
+          return putShare(services, context, named, {
             askedMs: expiryOf(fields, context.nowMs, "share")?.atMs,
             endText: fields.get("expiration")?.asString(),
             merges: fields.get("merge"),
@@ -86,20 +120,24 @@ export function sharesPath(services: ReviewServices): SystemPath {
       delete: {
         summary: "End a share.",
         handler: async (context, fields) => {
-          const named = requireNamed(scopeOf(context), fields.get("path"));
+          const given = requireNamed(scopeOf(context), fields.get("path"));
+          const application = await applicationShare(scopeOf(context), given);
+          const named = application ?? given;
           // Without its last approver, a folder gives its editors more.
           if (named.role === "approver") await requireGiver(services, context, named);
           const { holder, stored } = lookUp(scopeOf(context), named);
           if (holder) await requireOtherNames(services, context, named, { holder, operation: "delete" });
           for (const share of stored) services.shares.delete(context.transaction, share);
-          return withWarnings({ kind: "empty" }, holder ? [] : [noHolder(named)]);
+          if (holder === undefined) return withWarnings({ kind: "empty" }, [noHolder(named)]);
+          return withWarnings({ kind: "empty" }, application ? await endApplication(services, context, holder.id) : []);
         },
       },
     },
     synopsis: "The shares of the folders of KV engines.",
     description:
       "A holder is the name or the ID of a person or a group, optionally after person:, entity: or group:, or policy:NAME for all " +
-      "that hold a policy. The client's own policies must allow what it gives; with sudo on this path, it can also give capabilities that it lacks.",
+      "that hold a policy. The client's own policies must allow what it gives; with sudo on this path, it can also give capabilities that it lacks. " +
+      "A delete for application:NAME also ends the credentials of an application without other shares.",
   });
 }
 
@@ -117,11 +155,19 @@ async function listShares(
     only ? lastingAcl(services, tx, context.bearer) : services.policies.aclOf(tx, context.token, "read");
   const ends = from &&
     to && { from: { ...from, folder: from.folder + name }, to: name ? { ...to, folder: to.folder.slice(0, -1) } : to };
+  const newPolicy = { path: `sys/policies/acl/${APPLICATION_PREFIX}${NEW_NAME}`, operation: "create" } as const;
   const data = {
     ...(await shareList(scope, fields.get("path"))),
+    writes_policies: mover().check(newPolicy).outcome === "allowed",
     // The command of 0.7.0 sends `merge` only to a server that has this member.
     former_approvers: [],
-    ...(holder && { found: { ...holderBody(holder), shares: services.shares.of(tx, holder).length } }),
+    ...(holder && {
+      found: {
+        ...holderBody(holder),
+        shares: services.shares.of(tx, holder).length,
+        group_ids: from ? await sharedGroupsOf(scope, holder, from) : [],
+      },
+    }),
     ...(ends && {
       obstacles: (await judgeMove(services, tx, mover, ends)).obstacles.map(({ text }) => text),
       left_policies: await escapedPolicies(services, tx, ends, [{ role: "editor", folder: ends.to.folder }]),
@@ -129,6 +175,26 @@ async function listShares(
     }),
   };
   return { kind: "data", data };
+}
+
+/** Returns the groups of a holder that have a share of the folder, or of one above or below it. */
+async function sharedGroupsOf(
+  { services, tx }: Scope,
+  { kind, id }: CurrentHolder,
+  place: SharedFolder,
+): Promise<string[]> {
+  const { entities, groups } = services.identities;
+  const member = kind === "entity" ? entities.get(tx, id) : { groupIds: kind === "group" ? [id] : [] };
+  const { direct, inherited } = groups.ofEntity(tx, member ?? { groupIds: [] });
+  const shared = new Set((await services.shares.reaching(tx, place)).map(({ holder }) => holder.id));
+  return [...direct, ...inherited].flatMap((group) => (shared.has(group.id) ? group.id : []));
+}
+
+/** Throws `LogicalError`. */
+function credentialOf(fields: Fields<typeof FIELDS>): CredentialWish {
+  const kind = fields.get("credential");
+  if (kind !== "token" && kind !== "approle") throw invalidField("credential must be token or approle");
+  return { kind, authPath: fields.get("auth_path"), ttlSeconds: fields.get("ttl") ?? 0 };
 }
 
 /** A client meets its own gates on all that it gives. */

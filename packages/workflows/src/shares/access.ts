@@ -26,6 +26,8 @@ export interface Access {
   readonly notes: readonly string[];
   /** Answers whether the lists are complete. */
   readonly verdict: Verdict;
+  /** False if the token may not ask about the access that policies give. */
+  readonly isReviewed: boolean;
 }
 
 export const NO_REVIEW = "only a token with update and sudo on sys/policies/who-can sees the access that policies give";
@@ -54,6 +56,7 @@ export async function accessTo(api: Api, folder: Folder, name?: "checked"): Prom
     ungated: approvers.some((each) => folder.path.startsWith(each.folder)) ? summarized(ungated) : undefined,
     notes: [...folderWarnings, ...listingNotes(listing), ...warnings],
     verdict: verdictOf({ doubts }),
+    isReviewed: !doubts.includes(NO_REVIEW),
   };
 }
 
@@ -68,7 +71,7 @@ export function approvalLines({
   approvers,
   ungated,
   verdict,
-}: Omit<Access, "shares" | "others" | "notes">): readonly string[] {
+}: Pick<Access, "approvers" | "ungated" | "verdict">): readonly string[] {
   const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
     ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
   );

@@ -5,6 +5,7 @@ import { holdersOf, policyPath, roleAmong } from "./credentials.ts";
 import { type Folder, listPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
 import { loginMounts } from "./recipients.ts";
+import { servedCredential } from "./served-credential.ts";
 import {
   listShareable,
   listShares,
@@ -38,6 +39,13 @@ export interface Application extends Outcome {
   readonly command: string;
   /** The time for which the credential works; undefined if it has no end. */
   readonly ttlSeconds: number | undefined;
+}
+
+interface Checked {
+  readonly shares: readonly StoredShare[];
+  /** Those of the role. A token has none. */
+  readonly settings: object | undefined;
+  readonly folderWarnings: readonly string[];
 }
 
 interface MethodEntry {
@@ -109,14 +117,29 @@ path "auth/token/revoke-self" { capabilities = ["update"] }
  * of its own: a token has its own, and the roles of an application end with its policy. Throws `SharingError`.
  */
 export async function shareWithApplication(api: Api, wish: ApplicationWish): Promise<Application> {
-  const { folder, name, method } = wish;
+  const { folder, name } = wish;
   const listing = await listShareable(api, folder.path);
   if (!NAME.test(name))
     throw new SharingError("The name of an application has small letters, digits and hyphens, such as shop-web.");
   const settings = settingsOf(wish);
   const folderWarnings = await folderNotes(api, folder);
+  if (listing.writes_policies === false) {
+    const { mount, notes, ...served } = await servedCredential(api, wish);
+    const more = wish.plans ? [] : await subfolderNotes(api, folder);
+    const command = wish.plans ? "" : commandOf({ ...wish, mount }, served.credential);
+    return { ...served, command, notes: [...notes, ...folderWarnings, ...gateNotes(wish, listing.shares), ...more] };
+  }
+  return await connectWithOwnRights(api, wish, { shares: listing.shares, settings, folderWarnings });
+}
+
+async function connectWithOwnRights(
+  api: Api,
+  wish: ApplicationWish,
+  { shares, settings, folderWarnings }: Checked,
+): Promise<Application> {
+  const { folder, name, method } = wish;
   const mount = `auth/${(wish.mount ?? method).replace(/^auth\/|\/$/g, "")}/`;
-  const { share, otherShares } = await shareOf(api, wish, listing.shares, settings && mount);
+  const { share, otherShares } = await shareOf(api, wish, shares, settings && mount);
   const policy = share.to.id;
   const isEnabled = settings === undefined || (await hasMount(api, method, mount));
   const role = settings && (await chooseRole(api, { mount, name, policy, settings }));
@@ -132,8 +155,7 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
   ];
   const notes = [...stored.notes, ...folderWarnings];
   if (otherShares > 0) notes.push(`${name} has further shares, which this credential gets too.`);
-  const gated = wish.role === "editor" ? listing.shares.find((each) => each.role === "approver") : undefined;
-  if (gated) notes.push(`An application cannot ask for approval, so it cannot write in ${gated.folder}.`);
+  notes.push(...gateNotes(wish, shares));
   if (wish.plans) return { steps, notes, credential: {}, command: "", ttlSeconds: wish.ttlSeconds };
   const more = await subfolderNotes(api, folder);
   const result = (credential: Application["credential"], ttlSeconds: number | undefined): Application => {
@@ -168,6 +190,11 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
   const ids = await read<{ role_id: string }>(api, `${rolePath}/role-id`);
   const { data } = await write<{ secret_id: string }>(api, `${rolePath}/secret-id`, { ttl: asked });
   return result({ role_id: ids?.role_id ?? "", secret_id: data?.secret_id ?? "" }, wish.ttlSeconds);
+}
+
+function gateNotes({ role }: ApplicationWish, shares: readonly StoredShare[]): readonly string[] {
+  const gated = role === "editor" ? shares.find((each) => each.role === "approver") : undefined;
+  return gated ? [`An application cannot ask for approval, so it cannot write in ${gated.folder}.`] : [];
 }
 
 /** Returns the step that writes the application's policy. Throws `SharingError` if its new end would change an earlier login. */

@@ -1,7 +1,7 @@
 /** The tokens and roles of an application, which all hold its policy. */
 import { type Api, read, remove, write } from "../api.ts";
 import type { NamedHolder } from "../responses.ts";
-import type { Step } from "./share.ts";
+import type { Share, Step } from "./share.ts";
 
 const PROBE = 'path "sharing/holders" { capabilities = ["subscribe"] }';
 
@@ -35,4 +35,15 @@ export async function endOfCredentials(api: Api, name: string): Promise<readonly
     ...(tokens.length > 0 ? [{ text: `Revoke the tokens with the policy ${name}`, run: revoke }] : []),
     { text: `Delete the policy ${name}`, run: () => remove(api, policyPath(name)) },
   ];
+}
+
+/** Works like `endOfCredentials`, for a client that may only share. `shares` are all that the application has. */
+export function servedEnd(api: Api, shares: readonly Share[]): readonly Step[] {
+  return shares.map(({ folder, role, to: { name } }) => {
+    const path = `sys/shares/${folder}${role}:application:${name}`;
+    return {
+      text: `End the credentials of ${name}`,
+      run: async () => (await api.send({ operation: "delete", path }))?.warnings,
+    };
+  });
 }

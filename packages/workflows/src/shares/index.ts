@@ -15,4 +15,4 @@ export { finishMove, type Move, type MovePlan, moveShares, planMove } from "./mo
 export { EARLIER_VALUES, markDue, type Reads, readsBy } from "./reads.ts";
 export { NAME_PREFIX, named, type Outcome, type Recipient, type Role } from "./share.ts";
 export { share, type Unshared, unshare } from "./share-folder.ts";
-export { endedText, remainingWays, UNCHECKED_WAYS, type Ways } from "./ways.ts";
+export { endedText, remainingWays, UNCHECKED_WAYS, unreviewedLines, type Ways } from "./ways.ts";

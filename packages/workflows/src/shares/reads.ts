@@ -13,6 +13,8 @@ export interface Reads {
   readonly paths: readonly string[];
   /** The request that marks them, and the known values of earlier versions and of the trash. Undefined if there are none. */
   readonly marking?: { readonly path: string; readonly clients: readonly string[] };
+  /** Set if the token could not search at all, so that empty lists mean nothing. */
+  readonly isUnsearched?: true;
   /** Answers whether the search was complete. It has no part in the verdict on the access. */
   readonly verdict: Verdict;
 }
@@ -53,7 +55,13 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
   });
   const { due: paths = [], names = [], further = 0, verdict } = reply?.data ?? {};
   for (const reason of verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons) gaps.add(reason);
-  return { names, paths, ...(paths.length + further > 0 && { marking }), verdict: verdictOf({ doubts: [...gaps] }) };
+  return {
+    names,
+    paths,
+    ...(paths.length + further > 0 && { marking }),
+    ...(reply === undefined && gaps.size > 0 && { isUnsearched: true }),
+    verdict: verdictOf({ doubts: [...gaps] }),
+  };
 }
 
 /** Returns the paths of the secrets that are due now. */
@@ -68,9 +76,9 @@ async function clientsOf(api: Api, folder: Folder, recipient: Recipient, gaps: S
   if (members === undefined || recipient.kind === "policy") gaps.add("this token cannot tell who has had the share");
   const requests = await searchTrail(api, valuesPath(folder), gaps);
   if (recipient.kind === "application") {
-    // The further roles of an application have a number after its name.
+    // The further roles of an application have a suffix after its name.
     const isOwn = (role: string): boolean =>
-      [role, role.replace(/\.\d+$/, "")].some((each) => each.endsWith(`/role/${recipient.name}`));
+      [role, role.replace(/\.[0-9a-f]+$/, "")].some((each) => each.endsWith(`/role/${recipient.name}`));
     const names = requests.flatMap(({ client, role, token }) => {
       if (client === tokenName(recipient.name)) return token;
       return isOwn(role) ? role : [];

@@ -1,7 +1,7 @@
 /** Shares a folder with a person or a group, and takes a share back. */
 import type { Verdict } from "@strongroom/runtime/verdict";
 import { type Api, orDenied, SharingError } from "../api.ts";
-import { endOfCredentials, holdersOf } from "./credentials.ts";
+import { endOfCredentials, holdersOf, servedEnd } from "./credentials.ts";
 import { membersOf } from "./directory.ts";
 import type { Folder } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
@@ -39,6 +39,8 @@ export interface Unshared extends Outcome {
   readonly verdict: Verdict | undefined;
   /** The roles and external groups by which its next login could reach the folder. */
   readonly review: readonly string[];
+  /** False if the token may not ask about the access that policies give. */
+  readonly isReviewed: boolean;
 }
 
 /** A share without an end replaces the recipient's other role. Throws `SharingError` if the share may not be made. */
@@ -87,23 +89,27 @@ async function endedAmong(
 /** Also takes the name of an application. Without a share it changes nothing, and still looks for other ways. */
 export async function unshare(api: Api, wish: Pick<Wish, "folder" | "name" | "plans">): Promise<Unshared> {
   const { folder } = wish;
-  const { shares, found } = await listShares(api, folder.path, { find: wish.name.replace(/^application:.*/s, "") });
+  const find = wish.name.replace(/^application:.*/s, "");
+  const { shares, found, writes_policies: writesPolicies } = await listShares(api, folder.path, { find });
   const folderWarnings = await folderNotes(api, folder, shares);
   const from = recipientAt(shares, wish, found && recipientOf(found));
   const own = sharesWith(shares, folder, from);
   const steps: Step[] = [];
   const notes = own.length > 0 ? [] : [`${folder.path} itself was not shared with ${named(from)}.`];
   notes.push(...folderWarnings);
-  for (const [id, { length }] of Map.groupBy(from.kind === "application" ? own : [], ({ to }) => to.id)) {
-    const isLast = (await listShares(api, folder.path, { find: `policy:${id}` })).found?.shares === length;
-    const ending = isLast ? await endOfCredentials(api, id).catch(orDenied) : undefined;
+  for (const [id, all] of Map.groupBy(from.kind === "application" ? own : [], ({ to }) => to.id)) {
+    const isLast = (await listShares(api, folder.path, { find: `policy:${id}` })).found?.shares === all.length;
+    const end = async () => (writesPolicies === false ? servedEnd(api, all) : await endOfCredentials(api, id));
+    const ending = isLast ? await end().catch(orDenied) : undefined;
     if (ending === undefined) notes.push(`The credentials of ${from.name} stay valid, without this share.`);
     steps.push(...(ending ?? []));
   }
   const holders = wish.plans ? [] : await policyHolders(api, [from, ...own.map(({ to }) => to)]).catch(orDenied);
   // The share goes last, so that a repeated command finds what an interrupted one has left.
   const outcome = await run([...steps, ...own.map((each) => removal(api, each))], wish, notes);
-  const ways = wish.plans ? { verdict: undefined, review: [] } : await remainingWays(api, folder, from, holders);
+  const ways = wish.plans
+    ? { verdict: undefined, review: [], isReviewed: false }
+    : await remainingWays(api, folder, from, holders);
   return { ...outcome, from, ...ways };
 }
 

@@ -4,7 +4,8 @@ import { type Api, list, orDenied } from "../api.ts";
 import { NO_REVIEW, type OtherAccess, review, summarized } from "./access.ts";
 import { loginName, membersOf } from "./directory.ts";
 import type { Folder } from "./folder.ts";
-import { givesAccess, named, type Recipient, recipientOf, sharesAround } from "./share.ts";
+import { givesAccess, listShares, named, type Recipient, recipientOf } from "./share.ts";
+import { shellWord } from "./shell-word.ts";
 import type { Found, Rule } from "./who-can.ts";
 
 export const UNCHECKED_WAYS = "Not checked: rights to make credentials or change policies, and credentials of others.";
@@ -14,6 +15,8 @@ export interface Ways {
   readonly verdict: Verdict;
   /** The roles and external groups that reach the folder. Only a login shows whether they admit the recipient. */
   readonly review: readonly string[];
+  /** False if the token may not ask about the access that policies give, and so has looked only at shares. */
+  readonly isReviewed: boolean;
 }
 
 /** The people whom a share has reached. */
@@ -40,7 +43,11 @@ export async function remainingWays(
 ): Promise<Ways> {
   const { found, doubts } = await review(api, folder, { with_disabled: true });
   if (doubts.includes(NO_REVIEW))
-    return { verdict: verdictOf({ against: await remainingShares(api, folder, recipient), doubts }), review: [] };
+    return {
+      verdict: verdictOf({ against: await remainingShares(api, folder, recipient), doubts }),
+      review: [],
+      isReviewed: false,
+    };
   if (holders === undefined)
     doubts.push("only a token with update and sudo on sys/policies/diff sees who holds a policy");
   const members = await membersWithLogins(api, recipient, doubts);
@@ -63,6 +70,7 @@ export async function remainingWays(
   return {
     verdict: verdictOf({ against, doubts }),
     review: summarized(admitting).map((each) => sentence(each, "can", found)),
+    isReviewed: true,
   };
 }
 
@@ -118,14 +126,35 @@ function sentence({ kind, name, reads, writes, policies }: OtherAccess, can: str
   return `the ${kind} ${name} ${can} ${verbs}${policies.length === 0 ? "" : ` through ${policies.map(wayOf).join(" and ")}`}`;
 }
 
-/** Names the recipient's shares above and below the folder, which a team lead sees too. */
+/** Names the shares of the recipient and its groups, also above and below the folder, which a team lead sees too. */
 async function remainingShares(api: Api, folder: Folder, recipient: Recipient): Promise<readonly string[]> {
-  return (await sharesAround(api, folder.path))
-    .filter((each) => givesAccess(each) && each.state !== "deleted" && each.to.id === recipient.id)
-    .map((each) => `${named(recipient)} is still ${each.role} of ${each.folder}`);
+  const { kind, id } = recipient;
+  const { shares, found } = await listShares(api, folder.path, {
+    find: kind === "person" || kind === "group" ? `${kind}:${id}` : "",
+  });
+  const holders = [id, ...(found?.group_ids ?? [])];
+  return shares
+    .filter((each) => givesAccess(each) && each.state !== "deleted" && holders.includes(each.to.id))
+    .map(
+      ({ role, folder: at, to }) =>
+        `${named(recipient)} is still ${role} of ${at}${to.id === id ? "" : ` through ${named(to)}`}`,
+    );
 }
 
 /** Returns the sentence for the verdict "yes". It covers what the cluster stores, and `UNCHECKED_WAYS` says what it leaves out. */
 export function endedText(recipient: Recipient, { path }: Pick<Folder, "path">): string {
   return `Ended: the present shares, policies and credentials of ${named(recipient)} do not reach ${path}.`;
+}
+
+/** Returns the sentences for a client that has found no share left, and may not look further. Undefined for any other result. */
+export function unreviewedLines(
+  { verdict, isReviewed }: Pick<Ways, "isReviewed"> & { readonly verdict: Verdict | undefined },
+  recipient: Recipient,
+  { path }: Pick<Folder, "path">,
+): readonly string[] | undefined {
+  if (isReviewed || verdict?.answer !== "unknown") return undefined;
+  return [
+    `Ended: ${named(recipient)} has no share that reaches ${path}.`,
+    `Not checked: access that policies give. An administrator sees it with: strongroom kv share ${shellWord(path)}`,
+  ];
 }

@@ -3,7 +3,9 @@
  * decide as the model does. There a share only adds, inside its folder and for its holder, and no order of steps matters.
  */
 
+import { readFileSync } from "node:fs";
 import {
+  type Application,
   endApproval,
   type Folder,
   folderOf,
@@ -34,6 +36,10 @@ const ROLE = fc.constantFrom("viewer", "editor");
 const WHO = fc.constantFrom("ann", "bob", "ann", "bob", "staff", ON_CALL);
 /** Shorter than the step `wait`. */
 const TTL_SECONDS = 20;
+
+const AS_TOKEN = { method: "token", environment: {} } as const;
+const GUIDE = readFileSync(new URL("../../../../docs/guides/access/sharing.md", import.meta.url), "utf8");
+const LEAD = /```hcl\n([^`]+)```/.exec(GUIDE)?.[1] ?? "";
 
 /** What one token may do with one secret. */
 interface Right {
@@ -130,28 +136,33 @@ export const SHARING_STEPS: readonly StepKind[] = [
     weight: 3,
     args: { at: FOLDER, slot: SLOT },
     async run(world, { at, slot }) {
-      const { state, home } = world;
-      const [api, folder, name] = [apiOf(world), folderAt(at), `app-${world.steps}`];
-      const made = await shareWithApplication(api, { folder, name, role: "viewer", method: "token", environment: {} });
-      const id = made.credential.token ?? "";
-      const { data } = await world.ask("read", `${home}auth/token/lookup-self`, { token: id });
-      const [accessor, policies] = [data["accessor"] as string, data["policies"] as string[]];
-      const expiresMs = state.nowMs + 1000 * (made.ttlSeconds ?? 0);
-      const token: Token = {
-        kind: "token",
-        type: "service",
-        id,
-        accessor,
-        namespace: home,
-        policies,
-        expiresMs,
-        issuer: "a share",
-        bounds: [],
-        isRevoked: false,
+      const wish = { folder: folderAt(at), name: `app-${world.steps}`, role: "viewer", ...AS_TOKEN } as const;
+      const holder = await keepApplication(world, await shareWithApplication(apiOf(world), wish), slot);
+      replace(world, [], { folder: at, role: "viewer", holder, endMs: Infinity });
+    },
+  }),
+  defineStep("let a lead connect an application, and again after it has got a further folder", {
+    weight: 10,
+    args: { own: FOLDER, at: FOLDER, further: FOLDER, role: ROLE, slot: SLOT },
+    async run(world, { own, at, further, role, slot }) {
+      const [operator, lead] = [apiOf(world), await leadOf(world, own)];
+      const wish = { folder: folderAt(at), name: `app-${world.steps}`, role, ...AS_TOKEN };
+      const connect = async (isAllowed: boolean): Promise<string | undefined> => {
+        const made = await shareWithApplication(lead, wish).catch((error: unknown) => {
+          if (![400, 403].includes((error as { status?: number }).status ?? 0)) throw error;
+        });
+        if (isAllowed !== (made !== undefined))
+          throw new Violation(`the lead of ${own} ${isAllowed ? "gets no" : "gets a"} credential in ${at}`);
+        world.tally.reached(made ? "a lead connects an application" : "a lead is refused a credential");
+        return made ? await keepApplication(world, made, slot) : undefined;
       };
-      state.tokens.push(token);
-      world.part(Slots).tokens.set(slot, token);
-      replace(world, [], { folder: at, role: "viewer", holder: policies[0] ?? "", endMs: Infinity });
+      const holder = await connect(at.startsWith(own));
+      if (holder === undefined) return;
+      replace(world, [], { folder: at, role, holder, endMs: Infinity });
+      if (further === at) return;
+      await share(operator, { folder: folderAt(further), name: `policy:${holder}`, role: "viewer" });
+      replace(world, [], { folder: further, role: "viewer", holder, endMs: Infinity });
+      await connect(further.startsWith(at));
     },
   }),
   defineStep("switch approval", {
@@ -209,6 +220,40 @@ export const SHARING_STEPS: readonly StepKind[] = [
 function apiOf(world: World): ReturnType<typeof sharingApi> {
   world.part(Shares);
   return sharingApi(world.cluster.nodes[0], world.home);
+}
+
+/** Gives a slot the application's token, so that later steps use it and compare its rights. Returns its only policy. */
+async function keepApplication(world: World, made: Application, slot: string): Promise<string> {
+  const { state, home } = world;
+  const id = made.credential.token ?? "";
+  const { data } = await world.ask("read", `${home}auth/token/lookup-self`, { token: id });
+  const [accessor, policies] = [data["accessor"] as string, data["policies"] as string[]];
+  const expiresMs = state.nowMs + 1000 * (made.ttlSeconds ?? 0);
+  const token: Token = {
+    kind: "token",
+    type: "service",
+    id,
+    accessor,
+    namespace: home,
+    policies,
+    expiresMs,
+    issuer: "a share",
+    bounds: [],
+    isRevoked: false,
+  };
+  state.tokens.push(token);
+  world.part(Slots).tokens.set(slot, token);
+  if (policies.length !== 1) throw new Violation(`an application has the policies ${policies.join(", ")}`);
+  return policies[0] ?? "";
+}
+
+/** Returns a client with only the policy that the guide on sharing gives a lead. */
+async function leadOf(world: World, folder: string): Promise<ReturnType<typeof sharingApi>> {
+  const name = `lead-${world.steps}`;
+  await world.operate("update", `${world.home}sys/policies/acl/${name}`, { policy: LEAD.replaceAll("shop/", folder) });
+  const body = { policies: [name], no_default_policy: true };
+  const { auth } = (await apiOf(world).send({ operation: "update", path: "auth/token/create", body })) ?? {};
+  return sharingApi(world.cluster.nodes[0], world.home, auth?.client_token ?? "");
 }
 
 function refusalOf(error: unknown): string {

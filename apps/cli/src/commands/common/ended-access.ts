@@ -10,6 +10,7 @@ import {
   type Recipient,
   readsBy,
   UNCHECKED_WAYS,
+  unreviewedLines,
   type Ways,
 } from "@strongroom/workflows/shares";
 import type { Context } from "../../input/context.ts";
@@ -42,7 +43,10 @@ export function markingOf(flags: { readonly "mark-due": boolean; readonly "non-i
   return flags["non-interactive"] ? "offer" : "ask";
 }
 
-export function waysText({ verdict, review }: Ways, from: Recipient, folder: Folder): string {
+export function waysText(ways: Ways, from: Recipient, folder: Folder): string {
+  const { verdict, review } = ways;
+  const unreviewed = unreviewedLines(ways, from, folder);
+  if (unreviewed !== undefined) return linesOf(unreviewed);
   return linesOf([
     ...(verdict.answer === "yes" ? [endedText(from, folder)] : listed("Not ended:", verdict.reasons)),
     ...listed("Review, because a next login could get these:", review),
@@ -66,9 +70,10 @@ export async function reportKnown({ terminal }: Context, { api, folder, from, pr
   return { read: reads.paths, read_verdict: reads.verdict, due };
 }
 
-function readsText({ names, marking, verdict }: Reads, whom: string): string {
+function readsText({ names, marking, verdict, isUnsearched }: Reads, whom: string): string {
   const read = listed(`Replace, because ${whom} has read or written these:`, names);
   const gaps = verdict.answer === "yes" ? [] : verdict.reasons.map((reason) => `Not searched: ${reason}.`);
+  if (isUnsearched) return linesOf([`Replace: unknown. Each value that ${whom} could read may be known.`, ...gaps]);
   const none =
     gaps.length === 0
       ? `Replace: ${whom} has read or written no current value here.`

@@ -7,14 +7,16 @@ import {
   type Outcome,
   SharingError,
   sharesOfEmptyFolders,
+  type Ways,
 } from "@strongroom/workflows/shares";
-import { LocalError, RemoteError } from "../../errors.ts";
+import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { type KvPath, kvPath, namespaceOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { workflowApi } from "../../http/workflow-api.ts";
 import type { Context } from "../../input/context.ts";
 import { withoutControls } from "../../output/stream-output.ts";
+import { exitCodeOf } from "../../output/verdict.ts";
 
 export interface OpenFolder {
   /** Sends requests to the namespace of the folder, which has its shares. */
@@ -92,6 +94,11 @@ export function explained<T>(work: Promise<T>): Promise<T> {
 /** Returns the steps, and after them either `success` or the words of a plan. */
 export function outcomeText({ steps }: Outcome, plans: boolean, success: string): string {
   return linesOf([...steps, plans ? "This is the plan. Nothing was changed." : success]);
+}
+
+/** A check that the token may not make is no failure of its command. */
+export function exitCodeOfCheck({ verdict, isReviewed }: Pick<Ways, "verdict" | "isReviewed">): number {
+  return verdict.answer === "unknown" && !isReviewed ? EXIT.ok : exitCodeOf(verdict);
 }
 
 /** Names come from other users, so they must not control the terminal. */

@@ -4,9 +4,16 @@ import { EXIT } from "../../errors.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import { exitCodeOf } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
-import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
+import {
+  exitCodeOfCheck,
+  explained,
+  linesOf,
+  openFolder,
+  outcomeText,
+  PLAN_FLAG,
+  warn,
+} from "../common/shared-folder.ts";
 
 export const kvProtect: Command = switchCommand(true);
 export const kvUnprotect: Command = switchCommand(false);
@@ -39,7 +46,7 @@ One APPROVER must approve each change. Each is a person or a group, and together
         outcomeText(outcome, flags.plan, success) + linesOf(access ? approvalLines(access) : []);
       const data = { ...outcome, approvers: access?.approvers, ungated: access?.ungated, verdict };
       await print(context, format, { body: { data }, table: text });
-      return verdict === undefined ? EXIT.ok : exitCodeOf(verdict);
+      return access === undefined ? EXIT.ok : exitCodeOfCheck(access);
     },
   });
 }

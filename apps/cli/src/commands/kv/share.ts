@@ -17,9 +17,16 @@ import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { FIELD_FLAG, FORMAT_FLAG } from "../../output/format.ts";
 import { displayMember, escapedTable, print } from "../../output/output.ts";
-import { exitCodeOf } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
-import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
+import {
+  exitCodeOfCheck,
+  explained,
+  linesOf,
+  openFolder,
+  outcomeText,
+  PLAN_FLAG,
+  warn,
+} from "../common/shared-folder.ts";
 
 const YEAR_MS = 366 * 86_400_000;
 const METHOD_NAMES: readonly string[] = Object.keys(METHODS);
@@ -85,7 +92,7 @@ Sharing never shortens other access. Without -for, it replaces the other role. I
       const access = await explained(accessTo(api, folder));
       warn(context, access.notes);
       await print(context, format, { body: { data: { ...access } }, table: () => accessText(access) }, field);
-      return exitCodeOf(access.verdict);
+      return exitCodeOfCheck(access);
     }
     const wish = { folder, name, role: role === "editor" ? role : "viewer", ttlSeconds, plans } as const;
     const success = (whom: string, seconds: number | undefined): string =>

@@ -6,9 +6,8 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import { exitCodeOf } from "../../output/verdict.ts";
 import { MARK_DUE_FLAG, markingOf, reportKnown, waysText } from "../common/ended-access.ts";
-import { explained, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
+import { exitCodeOfCheck, explained, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
 
 export const kvUnshare: Command = defineCommand({
   usage: "[options] FOLDER NAME",
@@ -29,16 +28,16 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do n
     const { terminal } = context;
     const { api, folder } = await openFolder(connectionFrom(context, flags), path, flags.mount);
     const ended = await explained(unshare(api, { folder, name, plans: flags.plan }));
-    const { from, verdict, review } = ended;
+    const { from, verdict } = ended;
     const prints = format === "table";
     warn(context, ended.notes);
     // The result is printed before the search, which may be slow or fail.
     if (prints) terminal.out(outcomeText(ended, flags.plan, resultOf(ended, folder.path)));
-    if (prints && verdict) terminal.out(waysText({ verdict, review }, from, folder));
+    if (prints && verdict) terminal.out(waysText({ ...ended, verdict }, from, folder));
     const marks = flags.plan ? "never" : markingOf(flags);
     const known = await reportKnown(context, { api, folder, from, prints, marks });
     await print(context, format, { body: { data: { ...ended, ...known } }, table: () => "" });
-    return verdict === undefined ? EXIT.ok : exitCodeOf(verdict);
+    return verdict === undefined ? EXIT.ok : exitCodeOfCheck({ ...ended, verdict });
   },
 });
 

@@ -15,10 +15,9 @@ import { workflowApi } from "../../http/workflow-api.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { escapedTable, print, printKeys } from "../../output/output.ts";
-import { exitCodeOf } from "../../output/verdict.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { MARK_DUE_FLAG, markingOf, reportKnown, waysText } from "../common/ended-access.ts";
-import { explained, linesOf } from "../common/shared-folder.ts";
+import { exitCodeOfCheck, explained, linesOf } from "../common/shared-folder.ts";
 
 const YEAR_MS = 366 * 86_400_000;
 const GROUP_AND_NAMES = { min: 2, max: 101 };
@@ -77,7 +76,7 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors.
     const { members, unchecked } = removal;
     const data = { group: removal.group, members, checks, unchecked };
     await print(context, format, { body: { data }, table: () => linesOf(unchecked) });
-    return Math.max(EXIT.ok, ...checks.map(({ verdict }) => exitCodeOf(verdict)));
+    return Math.max(EXIT.ok, ...checks.map(exitCodeOfCheck));
   },
 });
 

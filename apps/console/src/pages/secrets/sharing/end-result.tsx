@@ -10,6 +10,7 @@ import {
   readsBy,
   UNCHECKED_WAYS,
   type Unshared,
+  unreviewedLines,
 } from "@strongroom/workflows/shares";
 import type { ReactNode } from "react";
 import { useAction } from "../../../api/queries.ts";
@@ -40,11 +41,12 @@ export function knownTo(from: Recipient, folder: Folder): Promise<Reads> {
 export function EndResult({ done, ended, folder }: EndResultProps): ReactNode {
   const { from, notes, verdict, review, reads } = ended;
   const marking = useAction(() => markDue(api, reads));
-  const ways = verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
+  const unreviewed = unreviewedLines(ended, from, folder)?.join(" ");
+  const ways = unreviewed || verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
   const gaps = reads.verdict.answer === "yes" ? [] : reads.verdict.reasons;
   return (
     <Result
-      text={`${ways.length === 0 ? endedText(from, folder) : done} ${UNCHECKED_WAYS}`}
+      text={unreviewed ?? `${ways.length === 0 ? endedText(from, folder) : done} ${UNCHECKED_WAYS}`}
       notes={[
         ...notes,
         ...ways.map((way) => `Not ended: ${way}.`),
