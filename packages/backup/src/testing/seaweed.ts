@@ -17,6 +17,9 @@ export async function seaweedBucket(port: number, bucket: string): Promise<S3Buc
 export async function seaweedIsReady(port: number): Promise<void> {
   const client = new S3Client(await seaweedBucket(port, "backups"));
   const file = { key: "probe", signal: AbortSignal.timeout(30_000) };
-  await client.send({ ...file, method: "PUT", body: new Uint8Array(4096) });
+  const write = () => client.send({ ...file, method: "PUT", body: new Uint8Array(4096) });
+  await write();
+  // The first write creates a volume. A master with a volume stalls all further writes until it is 15 seconds old.
+  await write();
   await client.send({ ...file, method: "DELETE" });
 }
