@@ -46,7 +46,9 @@ it("begins to archive when an existing schedule gets a window, and then leaves t
   proxy.fault = ({ method, url }) => void (url?.includes("log-") && forSegments.push(`${method} ${url}`));
   await call(`${AUTO}/config/main`, { ...location(), interval: "1h" });
   await expect.poll(async () => (await status())["last_success_start"], WAIT).not.toBe("");
-  expect([(await status())["restorable_from"], forSegments]).toEqual(["", []]);
+  // The check of each backup lists the log's folder.
+  const besidesListings = forSegments.filter((request) => !request.startsWith("GET /backups/?list-type="));
+  expect([(await status())["restorable_from"], besidesListings]).toEqual(["", []]);
 
   await call(`${AUTO}/config/main`, { log_window: "24h" });
   const list = () => commandAt(cluster, 2, "operator raft snapshot list -auto-snapshot-name=main");
