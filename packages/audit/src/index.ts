@@ -26,6 +26,7 @@ export type {
   AuditOutcome,
   AuditRequest,
   AuditResponse,
+  Justification,
 } from "./record/types.ts";
 export { AuditSalt, type SaltSource } from "./salt.ts";
 export type { ClientNames, Principal } from "./search/client-names.ts";

@@ -45,8 +45,8 @@ describe("audit search", () => {
       2030-01-01T00:02:00.000Z | token-ann | <id> | <id> | - | - | 127.0.0.1 | read | secret/other | denied
       2030-01-01T00:03:00.000Z | root | <id> | - | - | - | 127.0.0.1 | update | secret/app | ok
       $ audit search -client=token-ann -errors -format=csv
-      "time","client","entity_id","address","operation","path","via","version","result","error","request_id","node","token","parent","role","person","person_id","created","recorded_path","maker"
-      "2030-01-01T00:02:00.000Z","token-ann","","127.0.0.1","read","secret/data/other","","","denied","permission denied","<id>","","<id>","<id>","","root","","","",""
+      "time","client","entity_id","address","operation","path","via","version","result","error","request_id","node","token","parent","role","person","person_id","created","recorded_path","maker","approved_by","reason","emergency"
+      "2030-01-01T00:02:00.000Z","token-ann","","127.0.0.1","read","secret/data/other","","","denied","permission denied","<id>","","<id>","<id>","","root","","","","","","",""
       $ audit search -path=secret/ -operation=create,update -source=127.0.0.0/8 -since=2030-01-01T00:01Z
       Time | Client | Token | Parent | Role | Person | Address | Operation | Path | Result
       2030-01-01T00:03:00.000Z | root | <id> | - | - | - | 127.0.0.1 | update | secret/app | ok

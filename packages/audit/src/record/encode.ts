@@ -9,7 +9,15 @@ import type { AuditSalt } from "../salt.ts";
 import { hashedData } from "./leaf-hasher.ts";
 import { quote, quoteAll } from "./quote.ts";
 import { tokenIdOf } from "./token-id.ts";
-import type { AuditAuth, AuditDecision, AuditMount, AuditRequest, AuditResponse, AuditWrap } from "./types.ts";
+import type {
+  AuditAuth,
+  AuditDecision,
+  AuditMount,
+  AuditRequest,
+  AuditResponse,
+  AuditWrap,
+  Justification,
+} from "./types.ts";
 
 /** For longer lists only the length is recorded, whatever a device requests. */
 const MAX_LIST_KEYS = 1000;
@@ -140,15 +148,21 @@ export function requestJson(request: AuditRequest, auth: EncodedAuth | undefined
   if (headers !== "") parts.push(',"headers":', headers);
   if (request.via !== undefined) parts.push(',"via":', quote(request.via));
   if (request.isHeld === true) parts.push(',"held":true');
-  if (request.approvedBy !== undefined)
-    parts.push(',"approved_by":[', request.approvedBy.map(approverJson).join(), "]");
+  if (request.justification !== undefined) parts.push(justificationJson(request.justification));
   if (request.consumer !== undefined) parts.push(',"consumer":', quote(request.consumer));
   parts.push("}");
   return parts.join("");
 }
 
-function approverJson({ entityId, name }: NonNullable<AuditRequest["approvedBy"]>[number]): string {
-  return `{"entity_id":${quote(entityId)},"entity_name":${quote(name)}}`;
+function justificationJson({ approvedBy, reason, isEmergency }: Justification): string {
+  const approvers = approvedBy.map(
+    ({ entityId, name }) => `{"entity_id":${quote(entityId)},"entity_name":${quote(name)}}`,
+  );
+  const { inner } = new Members()
+    .json("approved_by", approvers.length === 0 ? "" : `[${approvers.join()}]`)
+    .text("reason", reason)
+    .flag("emergency", isEmergency);
+  return inner && `,${inner}`;
 }
 
 function tokenMembers(token: string, accessor: string): string {

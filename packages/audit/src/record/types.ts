@@ -45,6 +45,16 @@ export interface AuditMount {
   readonly clearResponseKeys: ReadonlySet<string>;
 }
 
+/** Who has approved a request, and why it was made. Records have it in clear text. */
+export interface Justification {
+  /** The entities whose approvals count. */
+  readonly approvedBy: readonly { readonly entityId: string; readonly name: string }[];
+  /** The requester's own words, or empty. */
+  readonly reason: string;
+  /** The request has passed a protection without approval. */
+  readonly isEmergency?: true;
+}
+
 export interface AuditRequest {
   readonly id: string;
   readonly operation: string;
@@ -54,8 +64,7 @@ export interface AuditRequest {
   readonly via?: string | undefined;
   /** A gate has stopped the request, so it does not run. */
   readonly isHeld?: boolean;
-  /** For a write of an approved change: the entities whose approvals count. */
-  readonly approvedBy?: readonly { readonly entityId: string; readonly name: string }[] | undefined;
+  readonly justification?: Justification | undefined;
   /** For a read: the name that a consumer has sent with it. */
   readonly consumer?: string | undefined;
   /** The party whose share of the retained records the request uses; see `stream/owners.ts`. Default: `root`. */

@@ -37,6 +37,9 @@ export interface SearchedRecord extends RecordSummary {
     readonly id?: string;
     readonly via?: string;
     readonly consumer?: string;
+    readonly approved_by?: readonly { readonly entity_name: string }[];
+    readonly reason?: string;
+    readonly emergency?: true;
     readonly remote_address?: string;
     readonly mount_point?: string;
     readonly mount_type?: string;
@@ -105,6 +108,7 @@ export function foundRequest(record: SearchedRecord, tenantPath: string): FoundR
     ...mountOfWrite(record, tenantPath),
     via: request?.via ?? "",
     ...consumerOf(record),
+    ...justificationOf(record),
     version: record.status === undefined ? earlierVersionOf(record) : (record.kv_version ?? 0),
     result: error === "" ? outcomeOf(record) : isDenied(record, error) ? "denied" : "error",
     error: error.slice(0, ERROR_LENGTH_MAX),
@@ -144,6 +148,15 @@ function mountOfWrite(
 
 function consumerOf({ request }: SearchedRecord): Pick<FoundRequest, "consumer"> | undefined {
   return request?.consumer === undefined ? undefined : { consumer: request.consumer };
+}
+
+function justificationOf({ request }: SearchedRecord): Pick<FoundRequest, "approved_by" | "reason" | "emergency"> {
+  const { approved_by: approvers, reason, emergency } = request ?? {};
+  return {
+    ...(approvers && { approved_by: approvers.map(({ entity_name }) => entity_name) }),
+    ...(reason && { reason }),
+    ...(emergency && { emergency }),
+  };
 }
 
 function tokenOf({ lineage, accessor, client_token = "" }: RecordedAuth): string {

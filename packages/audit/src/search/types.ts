@@ -101,6 +101,11 @@ export interface FoundRequest {
   readonly mount_type?: string;
   /** The path of the request that this read was a part of, such as a copy. */
   readonly via: string;
+  /** The names of the approvers, for the run of an approved request. */
+  readonly approved_by?: readonly string[];
+  readonly reason?: string;
+  /** Set if the request has passed a protection without approval. */
+  readonly emergency?: true;
   /** The name that a consumer has sent with a read. */
   readonly consumer?: string;
   /** The version of a KV secret that was read, or with `withWrites` written; 0 for other requests. */

@@ -71,7 +71,8 @@ export class AuditTrail {
   body: JsonObject | undefined;
   route: PathDefinition | undefined;
   grantedBy: readonly string[] = [];
-  approvedBy: AuditRequest["approvedBy"];
+  /** The log of changes takes it from here too. */
+  justification: AuditRequest["justification"];
   ended: Ended | undefined;
   /** The handler has accepted the write, which stays even if the request fails later. */
   isCommitted = false;
@@ -226,7 +227,7 @@ export class AuditTrail {
         this.operation === "read" && entry?.numUses === 0 ? consumerHeaderIn(header?.(CONSUMER_HEADER)) : undefined,
       via: this.#incoming.via ?? this.#incoming.batch?.path,
       isHeld: this.#isHeld,
-      approvedBy: this.approvedBy,
+      justification: this.justification,
       headers: headers.length === 0 || header === undefined ? undefined : this.#headers(headers, header),
     };
   }

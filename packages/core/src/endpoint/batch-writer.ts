@@ -1,5 +1,5 @@
 /** What the pipeline offers to an endpoint that declares `batch: "writes"`. */
-import type { AuditRequest } from "@strongroom/audit";
+import type { Justification } from "@strongroom/audit";
 import type { JsonObject, LogicalError } from "@strongroom/logical";
 import type { Gate } from "@strongroom/policy";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
@@ -19,7 +19,7 @@ export interface ApprovedAuthor {
   readonly bearer: Bearer | undefined;
   /** The namespace in which the paths begin. */
   readonly namespace: string;
-  readonly approvedBy: NonNullable<AuditRequest["approvedBy"]>;
+  readonly justification: Justification;
 }
 
 /** The writes of one request. The methods throw the error of the first write that is refused. */

@@ -1,4 +1,5 @@
 /** What the pipeline asks about approvals. `@strongroom/system` implements it. */
+import type { Justification } from "@strongroom/audit";
 import type { LogicalError, LogicalRequest } from "@strongroom/logical";
 import type { Gate } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
@@ -34,6 +35,8 @@ export interface Gatekeeper<Services> {
     run: Requester<Services> & Pick<GatedRequest<Services>, "request" | "target">,
     id: string,
   ): Promise<LogicalError | undefined>;
+  /** Returns the approvers and the reason of a held request, if it exists. */
+  justification(requester: Requester<Services>, id: string): Justification | undefined;
   /** Ends the held request in the transaction that runs it. */
   finish(requester: Requester<Services>, id: string): void;
 }

@@ -22,6 +22,7 @@ import { unfilterable } from "./filtered-list.ts";
 import { atGate, finishApproved, refuseChanged } from "./gate.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
+import { justificationOf } from "./justification.ts";
 import { mendGap } from "./mend-gap.ts";
 import { credentialHeaders } from "./mount-headers.ts";
 import { originOf } from "./origin.ts";
@@ -71,6 +72,7 @@ function isPlain({ wrapTtlSeconds, idempotencyKey }: RequestState["request"]): b
 async function serve(attempt: Attempt): Promise<Outcome> {
   const { services, state, tx } = attempt;
   if (state.request.operation === "help") return help(attempt);
+  state.trail.justification = justificationOf(attempt);
   await NEXT_STAGE;
   const resolved = resolve(attempt, state.request.operation);
   await NEXT_STAGE;

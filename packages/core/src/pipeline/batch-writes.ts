@@ -110,7 +110,7 @@ export class BatchOfWrites implements WriteBatch {
     }
     // A write counts once, however often the transaction runs.
     if (part.charged?.refusal !== undefined) throw part.charged.refusal;
-    part.trail.approvedBy = this.#author?.approvedBy;
+    part.trail.justification = this.#author?.justification ?? whole.trail.justification;
     return Object.assign(part, route, { body: RequestBody.of(body), write: given });
   }
 

@@ -1,5 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
+export { MAX_REASON_LENGTH, reasonOf } from "./justification.ts";
 export { ownReadOf } from "./own-read.ts";
 export { requestCommands } from "./request-commands.ts";
 export { changesState } from "./request-state.ts";

@@ -1,11 +1,11 @@
 /** The refusals that several steps of a held request share. The functions throw `LogicalError`. */
 import type { Entity, Identity } from "@strongroom/core/identity";
+import { MAX_REASON_LENGTH } from "@strongroom/core/pipeline";
 import { denied, invalidField, refused } from "@strongroom/logical";
 import { describeFactors, type Factor } from "@strongroom/policy";
 import type { FoundRequest, HeldRequests } from "./held-requests.ts";
 import type { HeldRequest } from "./request-rows.ts";
 
-const MAX_REASON_LENGTH = 500;
 const ENDS = { done: "has already taken effect", refused: "was refused", withdrawn: "was withdrawn" } as const;
 
 export function requireEntity({ entity }: Identity): Entity {

@@ -1,8 +1,8 @@
 /** Holds a call at a gate, and lets it pass once (ADR 65). */
-import { unescape as unescapeQuery } from "node:querystring";
+import type { Justification } from "@strongroom/audit";
 import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
 import type { AfterCommit, CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
-import { changesState, type InspectedWrite, type InspectorServices } from "@strongroom/core/pipeline";
+import { changesState, type InspectedWrite, type InspectorServices, reasonOf } from "@strongroom/core/pipeline";
 import { type CoreRequest, type CoreResult, HELD_STATUS, type WrapInfo } from "@strongroom/core/request";
 import { creatorsWith } from "@strongroom/core/token";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
@@ -19,7 +19,6 @@ import { type HeldCall, type HeldRequest, PAYLOAD_ROW, PAYLOADS, type Payload } 
 import { sealToken } from "./sealed-token.ts";
 import { shownParameters, shownPath } from "./shown-parameters.ts";
 
-const REASON_HEADER = "strongroom-reason";
 const MAX_CALL_KIB = 128;
 /** The content of the wrapping token, for a client that reads it from the cubbyhole. */
 const PLACEHOLDER = {
@@ -30,7 +29,7 @@ const PLACEHOLDER = {
   warnings: ["this token stood for a request that a gate holds, and only sys/wrapping/unwrap runs that"],
 } as const;
 
-export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, finish };
+export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, justification, finish };
 
 export type HoldServices = RequestServices & InspectorServices & Pick<CoreServices, "wrapper">;
 
@@ -69,7 +68,7 @@ export async function hold(
     id: "",
     subject,
     requesterId,
-    reason: reasonOf(request),
+    reason: checkedReason(reasonOf(request)),
     createdMs: requests.nowMs,
     expiresMs: requests.nowMs + gate.ttlSeconds * 1000,
     factors: gate.factors,
@@ -165,6 +164,12 @@ export function ended(found: FoundRequest, reason: string, subcode?: "object_cha
   return refused(`the request has ended, because ${reason}`, subcode);
 }
 
+function justification(requester: Requester<CoreServices>, id: string): Justification | undefined {
+  const requests = requestsOf(requester);
+  const request = requests.get(id);
+  return request && requests.justificationOf(request);
+}
+
 function finish(requester: Requester<CoreServices>, id: string): void {
   const { requests, request } = requireRequest(requestsOf(requester), id);
   requireOpen(request);
@@ -183,10 +188,4 @@ function requireStorable({ request, asked }: GatedRequest<unknown>): void {
   }
   if ((request.body?.length ?? 0) + JSON.stringify([...request.query]).length <= MAX_CALL_KIB * 1024) return;
   throw new LogicalError("body_too_large", `this request needs approval, and a gate holds at most ${MAX_CALL_KIB} KiB`);
-}
-
-/** The header has UTF-8, plain or percent-encoded. */
-function reasonOf({ header }: CoreRequest): string {
-  const text = Buffer.from(header?.(REASON_HEADER).at(-1) ?? "", "latin1").toString();
-  return checkedReason(unescapeQuery(text));
 }

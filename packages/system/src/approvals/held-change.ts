@@ -36,11 +36,9 @@ export async function prepareChange(
   const scope = { ...scopeOf(applier, found, payload), ...(bearer && { bearer }) };
   const body = bodyOf(payload);
   const plan = await planChange(scope, editsOf(body?.get("secrets"), body?.get("sources")), payload.change.seen);
-  const approvedBy = requests
-    .approversOf(request)
-    .flatMap(({ entity }) => (entity ? { entityId: entity.id, name: requests.nameOf(entity) } : []));
+  const justification = requests.justificationOf(request);
   const writes = plan.map(({ write }) => write);
-  const batch = applier.context.batchOf(writes, { bearer, namespace: payload.namespace, approvedBy });
+  const batch = applier.context.batchOf(writes, { bearer, namespace: payload.namespace, justification });
   const gate = await batch.gate();
   const missing = requests.missing(request, gate?.factors ?? []);
   const obstacle = missing.length > 0 ? changedGate(found, missing) : conflictsOf(plan);

@@ -1,5 +1,6 @@
 /** The held requests of one namespace in one transaction: their rows, and who has approved them. */
 
+import type { Justification } from "@strongroom/audit";
 import type { BarrierView } from "@strongroom/barrier";
 import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
@@ -180,6 +181,13 @@ export class HeldRequests {
       counted.push(...people);
       return identity;
     });
+  }
+
+  justificationOf(request: HeldRequest): Justification {
+    const approvedBy = this.approversOf(request).flatMap(({ entity }) =>
+      entity ? { entityId: entity.id, name: this.nameOf(entity) } : [],
+    );
+    return { approvedBy, reason: request.reason };
   }
 
   hasApproval(request: HeldRequest, entityId: string): boolean {

@@ -46,6 +46,9 @@ const CSV_COLUMNS = [
   "created",
   "recorded_path",
   "maker",
+  "approved_by",
+  "reason",
+  "emergency",
 ] as const;
 const TABLE_HEADER = ["Time", "Client", "Token", "Parent", "Role", "Person", "Address", "Operation", "Path", "Result"];
 const RELATIONS = {
@@ -103,6 +106,9 @@ function tableRow(found: FoundRequest): string[] {
     via && `via ${via}`,
     found.maker && `token made by ${found.maker}`,
     found.created && `created ${found.created}`,
+    found.approved_by && `approved by ${found.approved_by.join(" and ")}`,
+    found.emergency && "emergency",
+    found.reason && `reason ${JSON.stringify(found.reason)}`,
   ];
   const cells = [
     time,
@@ -122,5 +128,6 @@ function tableRow(found: FoundRequest): string[] {
 /** A quoted cell keeps its line breaks and tabs. Other controls could command a terminal. */
 function csvRow(found: FoundRequest): string {
   const shown = (text: string): string => text.replaceAll(/[^\t\r\n]+/g, withoutControls);
-  return csvLine(CSV_COLUMNS.map((name) => (name === "version" ? found.version || "" : shown(found[name] ?? ""))));
+  const cells = { ...found, approved_by: found.approved_by?.join(", "), emergency: found.emergency && "true" };
+  return csvLine(CSV_COLUMNS.map((name) => (name === "version" ? found.version || "" : shown(cells[name] ?? ""))));
 }

@@ -47,7 +47,14 @@ export function Requests({ requests, onSearch }: RequestsProps): ReactNode {
       columns={{
         Time: ({ time }) => <Moment time={time} />,
         Client: (request) => <Client {...request} />,
-        Operation: ({ operation }) => operation,
+        Operation: ({ operation, approved_by: approvers, reason, emergency }) => (
+          <>
+            {operation}
+            {approvers && <div className="muted small">approved by {approvers.join(" and ")}</div>}
+            {emergency && <div className="muted small">emergency</div>}
+            {reason && <div className="muted small">“{reason}”</div>}
+          </>
+        ),
         Path: ({ path, name, via, version, recorded_path: recorded }) => (
           <>
             <code>{name ?? <SecretName path={path} />}</code>

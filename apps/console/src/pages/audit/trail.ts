@@ -26,6 +26,9 @@ export interface AuditedRequest {
   /** Set if the request was made at an earlier path of the secret, or at a copy. */
   readonly recorded_path?: string;
   readonly version?: number;
+  readonly approved_by?: readonly string[];
+  readonly reason?: string;
+  readonly emergency?: true;
 }
 
 export interface Gap {
