@@ -178,7 +178,8 @@ type Items<T> = readonly Readonly<T & { state: string }>[];
 
 /** The response of `sys/offboard`. */
 export interface OffboardingReport {
-  readonly client: { readonly name: string };
+  /** The kind is `former` if nothing that is stored has the name. */
+  readonly client: Readonly<Record<"id" | "kind" | "name", string>>;
   /** True if the access has ended. Missing in a plan. */
   readonly clean?: boolean;
   readonly logins: Items<{ kind: string; name: string }>;

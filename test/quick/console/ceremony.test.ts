@@ -33,6 +33,13 @@ async function takeShares(...names: string[]): Promise<string[]> {
   return taken;
 }
 
+/** While the node is sealed, the page cannot know whether a rekey has taken effect. */
+async function sealAndUnseal(): Promise<void> {
+  await site.write("sys/seal");
+  await sees("are needed if they have taken effect");
+  for (const key of shares.slice(0, 2)) await site.write("sys/unseal", { key });
+}
+
 describe("the ceremony room", () => {
   it("initializes a cluster, and shows the shares until they are saved", async () => {
     await site.open("secrets", null);
@@ -78,6 +85,11 @@ describe("the ceremony room", () => {
     };
     await sees("The cluster is unsealed", "node-1 Unsealed");
     expect(await site.read("sys/seal-status")).toMatchObject({ sealed: false });
+
+    await site.write("sys/seal");
+    await sees("0 of 2 shares given", "Your key share");
+    expect(text()).not.toContain("The cluster is unsealed");
+    for (const key of shares.slice(0, 2)) await site.write("sys/unseal", { key });
   });
 
   it("checks shares in a drill", async () => {
@@ -123,6 +135,25 @@ describe("the ceremony room", () => {
     expect(actions()).toEqual(["Start again"]);
   });
 
+  it.each([
+    ["is cancelled", () => site.call("delete", "sys/rekey/init")],
+    ["is interrupted", sealAndUnseal],
+  ])("withdraws the new shares when their rekey %s", async (_how, end) => {
+    await site.open("ceremony/rekey");
+    await press("Start the ceremony");
+    await give(shares[0]);
+    await press("Give another share");
+    await give(shares[1]);
+    await sees("2 of these 3 will be needed once they are confirmed.");
+    await press("Download the share of Ben");
+    expect([...downloads.keys()]).toEqual([expect.stringMatching(/-rekey-[0-9a-f]{8}-share-2\.txt$/)]);
+    await end();
+    await sees("The new shares are not valid", "Keep the old shares");
+    expect(actions()).toEqual(["Continue"]);
+    await press("Continue");
+    await shows(title, "Replace the key shares");
+  });
+
   it("replaces the shares once the new ones are confirmed", async () => {
     await site.open("ceremony/rekey", null);
     await sees("An operator starts this ceremony");
@@ -139,7 +170,7 @@ describe("the ceremony room", () => {
     await press("Give another share");
     await give(shares[1]);
     await sees("The old shares stay valid until enough new ones are confirmed.");
-    const [first, second] = await takeShares("Eva", "Share 2");
+    const [first, second] = await takeShares("Eva", "Ben");
     await fill({ "Every share is saved": true });
     await press("Continue");
     await give(first, "Confirm my new share", "Your new key share");

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { actions, commands, confirm, facts, fill, notices, press, rows, sees, shows } from "./page.ts";
+import { actions, commands, confirm, facts, fill, notices, press, rows, sees, shows, text } from "./page.ts";
 import { Site } from "./site.ts";
 
 const site: Site = new Site(async () => {
@@ -86,6 +86,25 @@ describe("the page of the cluster", () => {
       url === "/v1/sys/conditions" ? Promise.reject(new Error("offline")) : fetch(url, options),
     );
     await shows(() => facts()["State"], "Unknown");
+  });
+
+  it("shows no node while its own does not answer", async () => {
+    await site.open("cluster");
+    await sees("leader unsealed");
+    const network = vi.spyOn(globalThis, "fetch").mockRejectedValue(new Error("offline"));
+    onTestFinished(() => network.mockRestore());
+    await sees("The state of the cluster is not known");
+    expect(text()).not.toContain("unsealed");
+  });
+
+  it("leads from a sealed member to the page that unseals it", async () => {
+    const { cluster } = site.node;
+    const { summary } = cluster;
+    cluster.summary = { ...summary, members: summary.members.map((each) => ({ ...each, sealed: each.nodeId === 2 })) };
+    onTestFinished(() => void Object.assign(cluster, { summary }));
+    await site.open("cluster");
+    await press("Unseal in the browser");
+    await sees("Your share helps to open the others.");
   });
 
   it("says what the search for expiring items has left out", async () => {

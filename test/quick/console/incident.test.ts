@@ -166,6 +166,19 @@ describe("an incident", () => {
     await shows(rows("Secrets"), ["secret/store/mail knows key; via secret/shop/mail | due"]);
   });
 
+  it("withdraws the result for another period, and calls no finished offboarding a mere plan", async () => {
+    const { id } = await site.person("zoe");
+    await site.open(`people/${id}?view=offboard`);
+    await press("Offboard now");
+    await confirm("Offboard");
+    await sees("Ended: zoe cannot log in");
+    await fill({ Period: "Last hour" });
+    await shows(commands, [`offboard -plan -since=1h ${id}`]);
+    await shows(notices, ["zoe is disabled already. This is the plan for what is left."]);
+    await site.open(`people/${id}?view=offboard`);
+    await sees("zoe is disabled already.");
+  });
+
   it("asks before the user offboards the own login", async () => {
     await site.policy("admin", { "*": "read update sudo list" });
     const { id, token } = await site.person("ida", ["admin"]);

@@ -1,6 +1,7 @@
 /** The open conditions, each with its remedy. */
 import type { ReportedCondition } from "@strongroom/runtime";
 import type { ReactNode } from "react";
+import { Link } from "wouter";
 import { useConditions } from "../api/conditions.ts";
 import { Notice } from "./states.tsx";
 import { Ago } from "./time.tsx";
@@ -51,7 +52,11 @@ function Condition({ condition }: { readonly condition: ReportedCondition }): Re
         </p>
       ))}
       {acceptance && <p>{`Accepted until ${acceptance.until.slice(0, 10)}. ${acceptance.reason}`}</p>}
-      {isOpen && <p>{withCode(remedy)}</p>}
+      {isOpen && (
+        <p>
+          {withCode(remedy)} {kind === "member_sealed" && <Link href="/ceremony/unseal">Unseal in the browser</Link>}
+        </p>
+      )}
     </Notice>
   );
 }

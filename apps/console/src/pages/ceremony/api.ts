@@ -3,8 +3,9 @@ import type { Ceremony } from "@strongroom/workflows/responses";
 import { useState } from "react";
 import { useSealStatus } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
-import { orMissing, request } from "../../api/request.ts";
+import { type Envelope, orMissing, request } from "../../api/request.ts";
 import { useStream } from "../../api/stream.ts";
+import type { Challenge } from "./share.ts";
 
 export type Kind = Ceremony["kind"];
 
@@ -21,7 +22,9 @@ export const TITLES: Readonly<Record<Kind, string>> = {
   "generate-root": "Generate a root token",
 };
 
-const POLL_MS = 2000;
+export const PROOF = "sys/custodians/proof";
+export const CUSTODIANS = "sys/custodians";
+export const POLL_MS = 2000;
 const ANONYMOUS = { token: "", namespace: "" } as const;
 
 /** Reads a path without a token. */
@@ -36,6 +39,15 @@ export function submit<T>(path: string, body: object): Promise<T> {
 
 export function isRunning({ state }: Ceremony): boolean {
   return state === "collecting" || state === "verifying";
+}
+
+export function areOpen(members: readonly Member[]): boolean {
+  return members.every(({ online, sealed }) => online && sealed === false);
+}
+
+/** Reads the challenge of a drill, which names the generation of the shares that are valid. */
+export async function readChallenge(signal?: AbortSignal): Promise<Challenge> {
+  return (await look<Envelope<Challenge>>(PROOF, signal)).data;
 }
 
 export function nameOf({ share, label }: { readonly share: number; readonly label: string }): string {
@@ -81,17 +93,16 @@ export function useCeremony(id: string): Followed {
   };
 }
 
-/** Follows the seal of each node during an unseal, and afterwards until all are open. */
+/** Follows the seal of each node during an unseal, and after a complete one. */
 export function useMembers(ceremony: Ceremony): readonly Member[] {
   const [members, setMembers] = useState<readonly Member[]>([]);
-  const waits =
-    isRunning(ceremony) || (ceremony.state === "complete" && members.some(({ sealed }) => sealed !== false));
+  const isComplete = ceremony.state === "complete";
   const load = async (signal: AbortSignal): Promise<null> => {
     setMembers((await look<{ members: Member[] }>(`sys/ceremony/${ceremony.id}/members`, signal)).members);
     return null;
   };
-  const everyMs = isRunning(ceremony) ? 2 * POLL_MS : POLL_MS / 2;
-  useLoad(["members", ceremony.id, ceremony.state], load, waits ? { everyMs } : {});
+  const everyMs = isComplete && !areOpen(members) ? POLL_MS / 2 : 2 * POLL_MS;
+  useLoad(["members", ceremony.id, ceremony.state], load, isComplete || isRunning(ceremony) ? { everyMs } : {});
   return members;
 }
 

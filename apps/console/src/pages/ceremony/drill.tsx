@@ -7,9 +7,9 @@ import { useRules } from "../../api/rules.ts";
 import { Card, Page } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
 import { useSession } from "../../session/store.ts";
-import { look, nameOf, submit, useClusterName } from "./api.ts";
+import { CUSTODIANS, nameOf, PROOF, readChallenge, submit, useClusterName } from "./api.ts";
 import { Asker, CRUMBS, Invitation, Seat, Tally } from "./parts.tsx";
-import { type Challenge, parseShare, proveShare } from "./share.ts";
+import { parseShare, proveShare } from "./share.ts";
 import { ShareForm } from "./share-form.tsx";
 
 interface Custody {
@@ -19,8 +19,6 @@ interface Custody {
   readonly share?: number;
 }
 
-const PROOF = "sys/custodians/proof";
-const STATUS = "sys/custodians";
 const RECENT_DAYS = 90;
 const DAY_MS = 86_400_000;
 
@@ -28,14 +26,14 @@ export function Drill(): ReactNode {
   const name = useClusterName();
   const [proven, setProven] = useState<Custody>();
   const isLoggedIn = useSession() !== undefined;
-  const enabled = useRules("").may(STATUS, "read") && isLoggedIn;
-  const status = useLoad([STATUS], (signal) => read<Custody>(STATUS, { namespace: "", signal }), {
+  const enabled = useRules("").may(CUSTODIANS, "read") && isLoggedIn;
+  const status = useLoad([CUSTODIANS], (signal) => read<Custody>(CUSTODIANS, { namespace: "", signal }), {
     enabled,
     everyMs: 5000,
   });
   const give = async (share: string): Promise<void> => {
     setProven(undefined);
-    const challenge = (await look<Envelope<Challenge>>(PROOF)).data;
+    const challenge = await readChallenge();
     const proof = await proveShare(parseShare(share), challenge).catch(() => {
       throw new Error("This browser cannot check a share. Update it, or use the command on this page.");
     });

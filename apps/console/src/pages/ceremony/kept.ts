@@ -15,8 +15,14 @@ export interface NewShares {
   /** `verified`: they take effect once they are verified. `unknown`: they may or may not have replaced the old ones. */
   readonly validity: "valid" | "verified" | "unknown";
   readonly rootToken?: string;
-  /** The rekey that made them, whose verification names their custodians. */
-  readonly ceremonyId?: string;
+  readonly rekey?: Rekey;
+}
+
+/** The ceremony that has made new shares. Its verification names their custodians. */
+export interface Rekey {
+  readonly id: string;
+  /** The generation of the shares that it replaces, if that could be read. */
+  readonly oldGeneration: number | undefined;
 }
 
 interface Kept {

@@ -1,9 +1,10 @@
 import type { Ceremony } from "@strongroom/workflows/responses";
 import { CircleCheck, CircleSlash, Lock } from "lucide-react";
 import type { ReactNode } from "react";
+import { useSealStatus } from "../../api/node.ts";
 import { LinkButton } from "../../components/button.tsx";
 import { Empty } from "../../components/states.tsx";
-import type { Kind, Member } from "./api.ts";
+import { areOpen, type Kind, type Member } from "./api.ts";
 
 const COMPLETE: Readonly<Record<Kind, readonly [string, string]>> = {
   unseal: ["The cluster is unsealed", "Thank you. Keep your share for the next time."],
@@ -33,11 +34,12 @@ interface OutcomeProps extends Pick<Ceremony, "kind" | "state"> {
 /** Says how a ceremony has ended. */
 export function Outcome({ kind, state, members }: OutcomeProps): ReactNode {
   const isComplete = state === "complete";
-  const isPartial = isComplete && members.some(({ online, sealed }) => !online || sealed !== false);
+  const isPartial = isComplete && !areOpen(members);
   const [title, text] = isPartial ? PARTIAL : (ENDS[state] ?? COMPLETE[kind]);
   const icon = isPartial ? Lock : isComplete ? CircleCheck : CircleSlash;
+  const isUsable = useSealStatus().data?.sealed !== true && isComplete;
   const action = (
-    <LinkButton href={isComplete ? "/" : `/ceremony/${kind}`} text={isComplete ? "Open the console" : "Start again"} />
+    <LinkButton href={isUsable ? "/" : `/ceremony/${kind}`} text={isUsable ? "Open the console" : "Start again"} />
   );
   return (
     <div role="status">

@@ -3,7 +3,7 @@
 import type { Ceremony } from "@strongroom/workflows/responses";
 import { SearchX } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
-import { Link } from "wouter";
+import { Link, Redirect } from "wouter";
 import { useSealStatus } from "../../api/node.ts";
 import { request } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
@@ -13,8 +13,20 @@ import { ActionButton } from "../../components/dialog.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { Empty, Failure, Loading, Notice } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
+import { useWhileTrue } from "../../components/while-true.ts";
 import { useSession } from "../../session/store.ts";
-import { isRunning, type Member, nameOf, submit, TITLES, useCeremony, useMembers, useRekeyPath } from "./api.ts";
+import {
+  areOpen,
+  isRunning,
+  type Member,
+  nameOf,
+  readChallenge,
+  submit,
+  TITLES,
+  useCeremony,
+  useMembers,
+  useRekeyPath,
+} from "./api.ts";
 import { RootToken } from "./handout.tsx";
 import { keep, useKept } from "./kept.ts";
 import { Outcome } from "./outcome.tsx";
@@ -55,7 +67,11 @@ export function Missing(): ReactNode {
 }
 
 function UnsealRoom({ ceremony }: { readonly ceremony: Ceremony }): ReactNode {
-  return <Live ceremony={ceremony} members={useMembers(ceremony)} />;
+  const members = useMembers(ceremony);
+  const opened = ceremony.state === "complete" && areOpen(members) ? ceremony.id : undefined;
+  const stillOpen = useWhileTrue(opened, useSealStatus().data, ({ sealed }) => !sealed);
+  if (opened !== stillOpen) return <Redirect to="/ceremony/unseal" replace />;
+  return <Live ceremony={ceremony} members={members} />;
 }
 
 function Live({ ceremony, members }: { readonly ceremony: Ceremony; readonly members: readonly Member[] }): ReactNode {
@@ -92,13 +108,14 @@ function Turn({ ceremony }: { readonly ceremony: Ceremony }): ReactNode {
   const rekeyPath = `${useRekeyPath()}/${isVerifying ? "verify" : "update"}`;
   const give = async (key: string): Promise<void> => {
     const path = { unseal: "sys/unseal", "generate-root": "sys/generate-root/update", rekey: rekeyPath }[kind];
+    const old = kind === "rekey" && !isVerifying ? await readChallenge().catch(() => undefined) : undefined;
     const { keys_base64: shares, complete } = await submit<Answer>(path, { key, ...(kind !== "unseal" && { nonce }) });
     setGiven(true);
     if (shares === undefined) return;
     const validity = settings.require_verification ? "verified" : complete ? "valid" : "unknown";
     const isEncrypted = Boolean(settings.pgp_fingerprints?.length);
     const newShares = { shares, labels: [], threshold: settings.secret_threshold ?? 0, isEncrypted, validity } as const;
-    keep({ newShares: { ...newShares, ceremonyId: id } });
+    keep({ newShares: { ...newShares, rekey: { id, oldGeneration: old?.generation } } });
   };
   return (
     <>

@@ -18,7 +18,7 @@ export interface Split {
 
 interface SplitFormProps {
   readonly verb: string;
-  readonly initial: Pick<Split, "shares" | "threshold">;
+  readonly initial: Pick<Split, "shares" | "threshold"> & Partial<Pick<Split, "custodians">>;
   /** The equivalent command, and the word with which its flags for the shares begin. */
   readonly command: readonly string[];
   readonly flag: "key" | "recovery";
@@ -30,7 +30,9 @@ const MAX_SHARES = 255;
 export function SplitForm({ verb, initial, command, flag, run }: SplitFormProps): ReactNode {
   const [sharesText, setShares] = useState(String(initial.shares));
   const [thresholdText, setThreshold] = useState(String(initial.threshold));
-  const [names, setNames] = useState<Readonly<Record<number, string>>>({});
+  const [names, setNames] = useState<Readonly<Record<number, string>>>(
+    Object.fromEntries((initial.custodians ?? []).map((name, i) => [i + 1, name])),
+  );
   const [files, setFiles] = useState<Readonly<Record<number, File | undefined>>>({});
   const [usesPgp, setUsesPgp] = useState(false);
   const [shares, threshold] = [Number(sharesText), Number(thresholdText)];

@@ -1,14 +1,16 @@
+import type { Ceremony } from "@strongroom/workflows/responses";
 import { KeyRound } from "lucide-react";
 import type { ReactNode } from "react";
 import { goTo } from "../../api/location.ts";
 import type { SealStatus } from "../../api/node.ts";
+import { useRead } from "../../api/queries.ts";
 import { request } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { LinkButton } from "../../components/button.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { Empty, Loading } from "../../components/states.tsx";
 import { useSession } from "../../session/store.ts";
-import { TITLES, useRekeyPath } from "./api.ts";
+import { CUSTODIANS, TITLES, useRekeyPath } from "./api.ts";
 import { CRUMBS } from "./parts.tsx";
 import { type Split, SplitForm } from "./split-form.tsx";
 
@@ -16,6 +18,10 @@ export function StartRekey({ status }: { readonly status: SealStatus }): ReactNo
   const path = `${useRekeyPath()}/init`;
   const isLoggedIn = useSession() !== undefined;
   const { may, isKnown } = useRules("");
+  const custody = useRead<Pick<Ceremony, "custodians">>(CUSTODIANS, {
+    namespace: "",
+    enabled: isLoggedIn && isKnown && may(CUSTODIANS, "read"),
+  });
   const run = async ({ shares, threshold, custodians, pgpKeys }: Split): Promise<void> => {
     const body = {
       secret_shares: shares,
@@ -27,7 +33,7 @@ export function StartRekey({ status }: { readonly status: SealStatus }): ReactNo
     const started = await request<{ ceremony_id: string }>({ operation: "update", path, body, namespace: "" });
     goTo(`/ceremony/${started.ceremony_id}`);
   };
-  if (isLoggedIn && !isKnown) return <Loading />;
+  if ((isLoggedIn && !isKnown) || custody.isLoading) return <Loading />;
   return (
     <Page
       title={TITLES.rekey}
@@ -47,7 +53,11 @@ export function StartRekey({ status }: { readonly status: SealStatus }): ReactNo
       ) : (
         <SplitForm
           verb="Start the ceremony"
-          initial={{ shares: status.n, threshold: status.t }}
+          initial={{
+            shares: status.n,
+            threshold: status.t,
+            custodians: custody.data?.custodians.map(({ label }) => label) ?? [],
+          }}
           command={["ceremony", "start", "rekey"]}
           flag="key"
           run={run}

@@ -4,6 +4,7 @@ import { goTo } from "../../api/location.ts";
 import type { SealStatus } from "../../api/node.ts";
 import { Card, Page } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
+import { useWhileTrue } from "../../components/while-true.ts";
 import { type Member, submit, TITLES, useClusterName } from "./api.ts";
 import { keep } from "./kept.ts";
 import { Outcome } from "./outcome.tsx";
@@ -20,7 +21,9 @@ interface Answer {
 export function Unseal({ status }: { readonly status: SealStatus & { readonly unseal_problem?: string } }): ReactNode {
   const name = useClusterName();
   const [wasSealed] = useState(status.sealed);
-  const [answer, setAnswer] = useState<Answer>();
+  const [last, setAnswer] = useState<Answer>();
+  // A restart seals the node, and discards the shares that it has collected.
+  const answer = useWhileTrue(last, status, (now, { sealed }) => !now.sealed || (sealed && now.progress > 0));
   const give = async (key: string): Promise<void> => {
     const given = await submit<Answer>("sys/unseal", { key, members: true });
     if (given.ceremony_id === undefined) return setAnswer(given);

@@ -1,13 +1,15 @@
 /** The cluster as it is now. */
+import { Unplug } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { reservationOf, stateOf, useConditions } from "../../api/conditions.ts";
+import { useSealStatus } from "../../api/node.ts";
 import { useRead } from "../../api/queries.ts";
 import { hasStatus } from "../../api/request.ts";
 import { useStream } from "../../api/stream.ts";
 import { Conditions, STATE_TONES } from "../../components/conditions.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Badge, Page, type Tone } from "../../components/layout.tsx";
-import { Loaded, Notice } from "../../components/states.tsx";
+import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Backups, Expiring } from "./attention.tsx";
 import { Charts } from "./charts.tsx";
 import { Nodes } from "./nodes.tsx";
@@ -23,9 +25,11 @@ interface Followed {
 }
 
 const KEPT_SAMPLES = 300;
+const POLL_MS = 5000;
 
 export default function ClusterPage(): ReactNode {
-  const first = useRead<Overview>("sys/overview");
+  const [isPolling, setPolling] = useState(false);
+  const first = useRead<Overview>("sys/overview", isPolling ? { everyMs: POLL_MS } : {});
   const [{ overview, samples, hasLeader }, setFollowed] = useState<Followed>({ samples: [], hasLeader: true });
   const state = useStream<Message>({
     path: hasStatus(first.error, 400, 403, 404) ? undefined : "sys/overview",
@@ -38,8 +42,11 @@ export default function ClusterPage(): ReactNode {
         return { overview: message, samples: [...known.samples, ...added].slice(-KEPT_SAMPLES), hasLeader: true };
       }),
   });
-  // Both sources render at one place, so that the stream's first message closes no dialog.
-  const newest = overview ?? (first.isError ? undefined : first.data);
+  if (isPolling !== (state === "reconnecting")) setPolling(!isPolling);
+  const isAway = useSealStatus().isError;
+  const hasNoSource = isAway || (state !== "live" && first.isError);
+  // Both sources render at one place, so that a change between them closes no dialog.
+  const newest = hasNoSource ? undefined : newerOf(overview, first.data);
   const content = (shown: Overview): ReactNode => (
     <>
       {!hasLeader && <Notice tone="bad">This node reaches no leader. The picture is the last one known.</Notice>}
@@ -59,9 +66,19 @@ export default function ClusterPage(): ReactNode {
       actions={<Badge tone={state === "live" ? "good" : "warn"}>{state === "live" ? state : "not live"}</Badge>}
     >
       <Conditions />
-      {newest ? content(newest) : <Loaded query={first}>{content}</Loaded>}
+      {newest && content(newest)}
+      {isAway && (
+        <Empty icon={Unplug} tone="bad" title="The state of the cluster is not known">
+          The node that serves this page does not answer. Every other node serves the console too.
+        </Empty>
+      )}
+      {!newest && !isAway && <Loaded query={first}>{() => null}</Loaded>}
     </Page>
   );
+}
+
+function newerOf(streamed: Overview | undefined, read: Overview | undefined): Overview | undefined {
+  return streamed !== undefined && streamed.time_ms >= (read?.time_ms ?? 0) ? streamed : read;
 }
 
 function Summary({ overview, hasLeader }: { readonly overview: Overview; readonly hasLeader: boolean }): ReactNode {

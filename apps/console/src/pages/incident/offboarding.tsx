@@ -5,6 +5,7 @@ import { useQuery } from "@tanstack/react-query";
 import { UserX } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useNamespace } from "../../api/location.ts";
+import { useRead } from "../../api/queries.ts";
 import { type Envelope, request } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { LinkButton } from "../../components/button.tsx";
@@ -14,8 +15,12 @@ import { Checkbox } from "../../components/form.tsx";
 import { LastAdministrator } from "../../components/last-administrator.tsx";
 import { Page, type Place } from "../../components/layout.tsx";
 import { Empty, Loaded, Notice, Warnings } from "../../components/states.tsx";
+import { useWhileTrue } from "../../components/while-true.ts";
 import { PeriodSelect } from "../audit/coverage.tsx";
+import { type Entity, entityPath } from "../people/records.ts";
 import { ReportTables } from "./report.tsx";
+
+const POLL_MS = 15_000;
 
 interface OffboardingProps {
   /** A name that `strongroom offboard` takes. */
@@ -26,12 +31,17 @@ interface OffboardingProps {
 
 export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
   const [since, setSince] = useState("");
-  const [result, setResult] = useState<Envelope<Report>>();
+  const [{ runs, last }, setRuns] = useState<{ runs: number; last?: Envelope<Report> }>({ runs: 0 });
+  const result = useWhileTrue(last, usePerson(last?.data), ({ disabled }, { data }) => disabled || !data.clean);
+  const search = (period: string): void => {
+    setSince(period);
+    setRuns({ runs });
+  };
   const path = `sys/offboard/${client}`;
   // A token in a request's path would reach the logs of proxies.
   const isToken = /^hv[sb]\./.test(client);
   const plan = useQuery({
-    queryKey: ["offboard", client, since, useNamespace()],
+    queryKey: ["offboard", client, since, runs, useNamespace()],
     // A plan searches the whole audit trail, and the result of the run replaces it.
     staleTime: "static",
     enabled: !isToken && result === undefined,
@@ -57,10 +67,15 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
       {result ? content(result) : <Loaded query={plan}>{content}</Loaded>}
       <div className="row">
         <span className="muted">Reads searched:</span>
-        <PeriodSelect since={since} onChange={setSince} />
+        <PeriodSelect since={since} onChange={search} />
         <div className="row end grow">
           {shown && (shown.data.clean !== true || rotatableIn(shown.data) > 0) && (
-            <Run client={client} since={since} report={shown.data} onResult={setResult} />
+            <Run
+              client={client}
+              since={since}
+              report={shown.data}
+              onResult={(next) => setRuns({ runs: runs + 1, last: next })}
+            />
           )}
           {result && back && (
             <LinkButton look={result.data.clean ? "primary" : undefined} href={back.href} text="Continue" />
@@ -72,12 +87,27 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
   );
 }
 
+/** Follows the person of a result, whom someone may enable again. */
+function usePerson(report: Report | undefined): Entity | undefined {
+  const path = entityPath(report?.client.id ?? "");
+  const enabled = useRules().may(path, "read") && report?.client.kind === "entity";
+  return useRead<Entity>(path, { enabled, everyMs: POLL_MS }).data;
+}
+
+/** A plan that is read after an offboarding lists only what is left. */
+function planText({ client, logins }: Report): string {
+  const left = "This is the plan for what is left.";
+  if (client.kind === "former") return `No person, role or token has the name ${client.name} now. ${left}`;
+  if (logins.some(({ state }) => state === "disabled")) return `${client.name} is disabled already. ${left}`;
+  return "This is the plan. Nothing has been changed.";
+}
+
 function Verdict({ report }: { readonly report: Report }): ReactNode {
   const { clean, problems, secrets } = report;
   const due = secrets.filter(({ state }) => state === "due").length;
   return (
     <>
-      {clean === undefined && <Notice>This is the plan. Nothing has been changed.</Notice>}
+      {clean === undefined && <Notice>{planText(report)}</Notice>}
       {clean === true && <Notice tone="good">{offboardedText(report)}</Notice>}
       {clean === false && problems.length === 0 && (
         <Notice tone="warn">

@@ -16,19 +16,23 @@ import { ActionDialog } from "../../../components/dialog.tsx";
 import { SearchTable } from "../../../components/search-table.tsx";
 import { Notes } from "../../../components/states.tsx";
 import { Ago } from "../../../components/time.tsx";
+import { useWhileTrue } from "../../../components/while-true.ts";
 import { type Ended, EndResult, knownTo } from "./end-result.tsx";
+import { mayHaveRegained } from "./still-true.ts";
 
 type Row = ListedShare | OtherAccess;
 
 export function AccessList({ folder, access }: { readonly folder: Folder; readonly access: Access }): ReactNode {
   const [ending, setEnding] = useState<ListedShare>();
-  const [ended, setEnded] = useState<Ended>();
+  const [last, setEnded] = useState<Ended & { readonly left: readonly ListedShare[] }>();
+  const ended = useWhileTrue(last, access, (now, { from, left }) => !mayHaveRegained(now, from, left));
   const { shares, others, notes, verdict } = access;
   const doubts = verdict.answer === "yes" ? [] : [`The list may be incomplete: ${verdict.reasons.join("; ")}.`];
   const end = async ({ kind, id }: ListedShare): Promise<void> => {
     setEnded(undefined);
     const result = await unshare(api, { folder, name: `${kind}:${id}` });
-    setEnded({ ...result, reads: await knownTo(result.from, folder) });
+    const left = shares.filter((share) => share.id !== id || share.folder !== folder.path);
+    setEnded({ ...result, left, reads: await knownTo(result.from, folder) });
   };
   return (
     <>

@@ -14,17 +14,20 @@ import { folderAt } from "./folder-at.ts";
 import { ApplicationForm, PersonForm } from "./forms.tsx";
 
 const KINDS = { person: "Person or group", application: "Application" };
+/** Each read reviews all holders, and is audited. */
+const POLL_MS = 30_000;
 
 export function ShareDialog({ entry, onClose }: { readonly entry: Entry; readonly onClose: () => void }): ReactNode {
   const [kind, setKind] = useState<keyof typeof KINDS>("person");
   const folder = folderAt(entry);
-  const query = useLoad(["access", folder.path], () => accessTo(api, folder));
+  const query = useLoad(["access", folder.path], () => accessTo(api, folder), { everyMs: POLL_MS });
+  const ShareForm = kind === "person" ? PersonForm : ApplicationForm;
   return (
     <Dialog title={`Share ${folder.path}`} onClose={onClose}>
       <div>
         <Segments label="Share with" value={kind} options={KINDS} onChange={setKind} />
       </div>
-      {kind === "person" ? <PersonForm folder={folder} /> : <ApplicationForm folder={folder} />}
+      <ShareForm folder={folder} access={query.data} />
       <h3>Who has access</h3>
       <Loaded query={query}>
         {(access) => (

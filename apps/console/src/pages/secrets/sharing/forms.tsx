@@ -1,5 +1,6 @@
 /** The forms that share a folder with a person or a group, and with an application. */
 import {
+  type Access,
   type Folder,
   METHODS,
   type Method,
@@ -18,10 +19,12 @@ import { api } from "../../../api/workflows.ts";
 import { Button, SubmitButton } from "../../../components/button.tsx";
 import { Command, Value } from "../../../components/copy.tsx";
 import { Form, inputsOf, SelectField, TextField } from "../../../components/form.tsx";
-import { Failure } from "../../../components/states.tsx";
+import { Failure, Notice } from "../../../components/states.tsx";
 import { Moment } from "../../../components/time.tsx";
+import { useWhileTrue } from "../../../components/while-true.ts";
 import { INVITATIONS, InviteDialog } from "../../people/invite.tsx";
 import { Result } from "./result.tsx";
+import { isShared } from "./still-true.ts";
 
 const ROLES = { viewer: "Viewer: reads", editor: "Editor: also changes" };
 const TIMES = { "": "No end", "1h": "1 hour", "8h": "8 hours", "168h": "7 days", "720h": "30 days" };
@@ -58,7 +61,13 @@ function useTerms(longest: string): {
   };
 }
 
-export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
+interface FormProps {
+  readonly folder: Folder;
+  /** Undefined while it loads. */
+  readonly access: Access | undefined;
+}
+
+export function PersonForm({ folder, access }: FormProps): ReactNode {
   const [typed, setTyped] = useState("");
   const [isInviting, setInviting] = useState(false);
   const { role, ttlSeconds, flags, fields } = useTerms(TIMES[""]);
@@ -74,6 +83,9 @@ export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
   const action = useAction(
     async () => ({ ...(await share(api, { folder, name, role, ttlSeconds })), role }),
     restartList,
+  );
+  const shared = useWhileTrue(action.data, access, (now, given) =>
+    isShared(now, folder, (each) => each.id === given.to.id && each.role === given.role),
   );
   const command = ["kv", "share", ...flags, folder.path, name, role];
   return (
@@ -93,9 +105,7 @@ export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
         {mayInvite && <Button onClick={() => setInviting(true)}>Invite a person</Button>}
         <SubmitButton busy={action.isPending}>Share</SubmitButton>
       </div>
-      {action.data && (
-        <Result text={`Shared with ${named(action.data.to)} as ${action.data.role}.`} notes={action.data.notes} />
-      )}
+      {shared && <Result text={`Shared with ${named(shared.to)} as ${shared.role}.`} notes={shared.notes} />}
       {isInviting && (
         <InviteDialog name={name} onInvited={(invited) => setTyped(invited.name)} onClose={() => setInviting(false)} />
       )}
@@ -103,7 +113,7 @@ export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
   );
 }
 
-export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactNode {
+export function ApplicationForm({ folder, access }: FormProps): ReactNode {
   const [name, setName] = useState("");
   const [method, setMethod] = useState<Method>("token");
   const [given, setGiven] = useState({ subject: "", mount: "" });
@@ -132,7 +142,10 @@ export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactN
     ...(mount ? [`-path=${mount}`] : []),
     ...flags,
   ];
-  const made = action.data;
+  const made = useWhileTrue(action.data, access, (now, given) => {
+    const hasExpired = typeof given.end === "string" && Date.parse(given.end) <= api.nowMs();
+    return !hasExpired && isShared(now, folder, (each) => each.kind === "application" && each.name === given.name);
+  });
   const hasSecret = Object.keys(made?.credential ?? {}).length > 0;
   return (
     <Form onSubmit={action.mutate}>
@@ -154,6 +167,7 @@ export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactN
       <div className="row end">
         <SubmitButton busy={action.isPending}>Create access</SubmitButton>
       </div>
+      {action.data && !made && <Notice tone="warn">The access of {action.data.name} has ended.</Notice>}
       {made && (
         <Result
           text={`This line starts ${made.name} with the secrets. Put your program in place of PROGRAM.`}
