@@ -79,7 +79,7 @@ describe("the editor of policies", () => {
     await site.write("sys/policies/acl/edited", { policy: rule("delete") });
     await press("Save");
     await sees("Nothing was saved: the policy changed during your edit.", `− ${rule("delete")} + ${rule("update")}`);
-    await confirm("Save");
+    await confirm("Save anyway");
     expect(await stored("edited")).toBe(rule("update"));
   });
 

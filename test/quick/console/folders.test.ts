@@ -24,7 +24,15 @@ describe("a folder", () => {
     await press("shop/");
     await shows(rows("Secrets"), ["dev/", "prod/", "readme"]);
     await shows(rows("Folders"), ["secret", "shop", "dev", "prod"]);
-    expect(actions()).toEqual(["Compare", "Share", "Copy or move", "Delete folder", "Import .env", "Create secret"]);
+    expect(actions()).toEqual([
+      "Compare",
+      "Share",
+      "Rename",
+      "Copy or move",
+      "Delete folder",
+      "Import .env",
+      "Create secret",
+    ]);
     expect(commands()).toEqual(["kv list secret/shop/"]);
     await fill({ "Filter by name": "RE" });
     await shows(rows("Secrets"), ["readme"]);

@@ -86,7 +86,19 @@ export function address(): string {
 
 /** Presses a button, a link or an option. `near` is a text in its row or card. */
 export async function press(name: string, near?: string): Promise<void> {
-  const control = await found(`the control "${name}"`, () =>
+  const control = await controlNamed(name, near);
+  control.focus();
+  control.click();
+}
+
+/** Gives a button the second click of a double click. */
+export async function clickAgain(name: string): Promise<void> {
+  const click = new window.MouseEvent("click", { detail: 2, bubbles: true, cancelable: true });
+  (await controlNamed(name)).dispatchEvent(click);
+}
+
+function controlNamed(name: string, near?: string): Promise<HTMLElement> {
+  return found(`the control "${name}"`, () =>
     [...all(CONTROLS), ...(dialogs().length === 0 ? all(CONTROLS, document.querySelector("header")) : [])].find(
       (each) =>
         nameOf(each) === name &&
@@ -95,8 +107,6 @@ export async function press(name: string, near?: string): Promise<void> {
         (near === undefined || textOf(each.closest("tr, li, section")).includes(near)),
     ),
   );
-  control.focus();
-  control.click();
 }
 
 /** Presses a button of the dialog, and waits until that has closed. */

@@ -46,6 +46,7 @@ describe("the values of a secret", () => {
     expect(actions()).toEqual([
       "Report a leak",
       "Delete",
+      "Rename",
       "Copy or move",
       "Import .env",
       "Edit",
@@ -181,7 +182,7 @@ describe("the values of a secret", () => {
     await shows(title, "Delete version 2 of secret/doomed?");
     await confirm("Delete");
     await sees("Deleted version 2.", "This version is deleted It can be undeleted");
-    expect(actions()).toEqual(["Report a leak", "Copy or move", "Import .env", "Write"]);
+    expect(actions()).toEqual(["Report a leak", "Rename", "Copy or move", "Import .env", "Write"]);
   });
 
   it("are deleted in an engine without versions only after the name is typed", async () => {
@@ -214,10 +215,10 @@ describe("the versions of a secret", () => {
     await shows(text, `From version 1 to 2 round changed −${HIDDEN} +${HIDDEN} Show values Close`);
     await confirm("Close");
     await press("Restore");
-    await sees("Its values become version 3");
+    await sees("Its values become version 3", "round changed");
     await confirm("Restore");
     expect(await valuesOf("history")).toEqual({ round: "1", same: "x" });
-    await sees("Version 3 current");
+    await sees("Restored version 1 as version 3.", "Version 3 current");
     await press("Delete", "Version 2");
     await confirm("Delete");
     await press("Destroy", "Version 1");
@@ -232,6 +233,7 @@ describe("the versions of a secret", () => {
     );
     await press("Undelete");
     await confirm("Undelete");
+    await sees("Undeleted version 2.");
     await press("Version 2");
     await shows(rows("Keys"), [`round | ${HIDDEN}`, `same | ${HIDDEN}`]);
     expect([notices(), commands(), actions()]).toEqual([

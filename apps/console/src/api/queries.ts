@@ -2,13 +2,16 @@
 import {
   keepPreviousData,
   QueryClient,
+  type UseMutationOptions,
   type UseMutationResult,
   type UseQueryResult,
   useMutation,
   useQuery,
 } from "@tanstack/react-query";
+import { useCallback, useRef } from "react";
 import { useNamespace } from "./location.ts";
-import { type Call, type Envelope, orMissing, read, request } from "./request.ts";
+import { OutdatedError } from "./outdated.ts";
+import { type Call, type Envelope, hasStatus, orMissing, read, request } from "./request.ts";
 import { withdrawUndo } from "./undo.ts";
 
 export const queries: QueryClient = new QueryClient({
@@ -77,13 +80,51 @@ export function useList<Info = unknown>(
   return useLoad([operation, path], (signal) => listingOf<Info>(path, { operation, signal }), options);
 }
 
-/** Runs a change, and reads the page's data again when it has succeeded. Any change but an undo ends the offer of one. */
+type OnceOptions<Input, Output> = Omit<UseMutationOptions<Output, Error, Input>, "mutationFn"> & {
+  readonly mutationFn: (input: Input) => Promise<Output>;
+};
+
+/** The node may have made a change although its request has ended with one of these. */
+const UNANSWERED = [0, 502, 503, 504];
+
+/** Runs what the user asks for. `mutate` does nothing while a call runs, also before the page shows that. */
+export function useOnce<Input = void, Output = unknown>(
+  options: OnceOptions<Input, Output>,
+): UseMutationResult<Output, Error, Input> {
+  const attempts = useRef({ isRunning: false, wasUnanswered: false }).current;
+  const mutationFn = async (input: Input): Promise<Output> => {
+    const { wasUnanswered } = attempts;
+    attempts.wasUnanswered = false;
+    try {
+      return await options.mutationFn(input);
+    } catch (error) {
+      if (error instanceof OutdatedError) throw wasUnanswered ? error.afterLostAnswer() : error;
+      attempts.wasUnanswered = wasUnanswered || hasStatus(error, ...UNANSWERED);
+      throw error;
+    } finally {
+      attempts.isRunning = false;
+    }
+  };
+  const mutation = useMutation({ ...options, mutationFn });
+  const { mutate: start } = mutation;
+  const mutate = useCallback<typeof start>(
+    (...given) => {
+      if (attempts.isRunning) return;
+      attempts.isRunning = true;
+      start(...given);
+    },
+    [attempts, start],
+  );
+  return { ...mutation, mutate };
+}
+
+/** Runs a change once, and reads the page's data again when it has succeeded. Any but an undo ends the offer of one. */
 export function useAction<Input = void, Output = unknown>(
   run: (input: Input) => Promise<Output>,
   then?: (output: Output, input: Input) => void,
   { isUndo = false }: { readonly isUndo?: boolean } = {},
 ): UseMutationResult<Output, Error, Input> {
-  return useMutation({
+  return useOnce({
     mutationFn: run,
     onMutate: () => isUndo || withdrawUndo(),
     onSuccess: (output, input) => {

@@ -6,22 +6,26 @@ import type { Place } from "./layout.tsx";
 interface ButtonProps extends ComponentProps<"button"> {
   readonly look?: "primary" | "danger" | "quiet" | undefined;
   readonly icon?: LucideIcon | undefined;
-  /** Shows a spinner and ignores clicks. The button keeps the focus, which a disabled one would lose. */
+  /**
+   * Shows a spinner and ignores clicks. The button keeps the focus, which a disabled one would lose. A button that can be busy,
+   * or that submits a form, takes a double click as one, however soon its action ends.
+   */
   readonly busy?: boolean;
   /** The name of a button that shows only its icon. */
   readonly label?: string | undefined;
 }
 
-export function Button({ look, icon: Icon, busy = false, label, children, ...rest }: ButtonProps): ReactNode {
+export function Button({ look, icon: Icon, busy, label, children, ...rest }: ButtonProps): ReactNode {
+  const isAction = busy !== undefined || rest.type === "submit";
   return (
     <button
       type="button"
       aria-label={label}
       title={label}
-      aria-disabled={busy}
+      aria-disabled={busy === true}
       {...rest}
       className={["button", look, rest.className].filter(Boolean).join(" ")}
-      onClick={busy ? (event) => event.preventDefault() : rest.onClick}
+      onClick={(event) => (busy || (isAction && event.detail > 1) ? event.preventDefault() : rest.onClick?.(event))}
     >
       {busy ? <LoaderCircle className="spinner" /> : Icon && <Icon />}
       {children}

@@ -1,9 +1,9 @@
 /** Modal dialogs. */
 import { Content, Overlay, Portal, Root, Title } from "@radix-ui/react-dialog";
 import { type ComponentProps, type ReactNode, useState } from "react";
-import { useAction } from "../api/queries.ts";
 import { removeUndoably } from "../api/trash.ts";
 import { Button } from "./button.tsx";
+import { ConfirmButton, Conflict, type Shown, useConfirmation } from "./confirmation.tsx";
 import { Command } from "./copy.tsx";
 import { Form, TextField } from "./form.tsx";
 import { Failure } from "./states.tsx";
@@ -36,7 +36,7 @@ export function Dialog({ title, onClose, children }: DialogProps): ReactNode {
   );
 }
 
-interface ActionProps {
+interface ActionProps extends Shown {
   /** The text of the button that runs the action, such as "Delete". */
   readonly verb: string;
   readonly title: string;
@@ -55,23 +55,23 @@ interface ActionProps {
 export function ActionDialog(props: ActionProps & Pick<DialogProps, "onClose">): ReactNode {
   const { verb, title, dangerous = false, typed, command, run, onDone, onClose, children } = props;
   const [answer, setAnswer] = useState("");
-  const action = useAction(run, () => {
+  const finish = (): void => {
     onClose();
     onDone?.();
-  });
+  };
+  const confirmation = useConfirmation(run, finish, props);
   const isConfirmed = typed === undefined || answer === typed;
   return (
     <Dialog title={title} onClose={onClose}>
-      <Form onSubmit={() => isConfirmed && action.mutate()}>
+      <Form onSubmit={() => isConfirmed && confirmation.confirm()}>
+        <Conflict of={confirmation} />
         {children}
         {typed !== undefined && <TextField label={`Type ${typed} to confirm`} value={answer} onChange={setAnswer} />}
         <Command words={command} />
-        <Failure error={action.error} />
+        <Failure error={confirmation.error} />
         <div className="row end">
           <Button onClick={onClose}>Cancel</Button>
-          <Button type="submit" look={dangerous ? "danger" : "primary"} busy={action.isPending} disabled={!isConfirmed}>
-            {verb}
-          </Button>
+          <ConfirmButton type="submit" of={confirmation} verb={verb} dangerous={dangerous} disabled={!isConfirmed} />
         </div>
       </Form>
     </Dialog>
@@ -104,11 +104,16 @@ interface ActionButtonProps extends ActionProps, Appearance {
   readonly text?: string;
 }
 
-/** A button that opens an `ActionDialog`. */
+/** A button that opens an `ActionDialog`. Its question is part of the basis, so "Disable" never turns into "Enable" unseen. */
 export function ActionButton({ text, icon, label, look, ...action }: ActionButtonProps): ReactNode {
+  const { verb, title, basis, readBasis } = action;
+  const shown: Shown = {
+    basis: [verb, title, basis],
+    readBasis: readBasis && (async () => [verb, title, await readBasis()]),
+  };
   return (
-    <Opener text={text ?? action.verb} icon={icon} label={label} look={look}>
-      {(onClose) => <ActionDialog {...action} onClose={onClose} />}
+    <Opener text={text ?? verb} icon={icon} label={label} look={look}>
+      {(onClose) => <ActionDialog {...action} {...shown} onClose={onClose} />}
     </Opener>
   );
 }

@@ -2,6 +2,7 @@
 
 import { type ReactNode, useState } from "react";
 import type { Json, JsonObject } from "../api/json.ts";
+import { OutdatedError } from "../api/outdated.ts";
 import { queries, useAction, useLoad } from "../api/queries.ts";
 import { type Envelope, hasStatus, orMissing, read, request } from "../api/request.ts";
 import { useRules } from "../api/rules.ts";
@@ -78,7 +79,7 @@ function Editor({
       const conflict = conflictOf(stored, current, edits);
       if (conflict !== undefined) {
         await queries.invalidateQueries({ queryKey: ["object", path] });
-        throw new Error(`Nothing was saved: ${conflict}.`);
+        throw new OutdatedError((who) => `Nothing was saved: ${conflict(who)}.`);
       }
       return request<Envelope<Json> | null>({ operation, path, body: writeBody(writeTo(current)) });
     },

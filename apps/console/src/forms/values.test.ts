@@ -13,9 +13,9 @@ it("an edit conflicts with another client's change of the same field, creation o
   const edits = { policies: ["a", "mine"] };
   expect(conflictOf(shown, { ...shown, ttl: 2 }, edits)).toBeUndefined();
   expect(conflictOf(undefined, undefined, edits)).toBeUndefined();
-  expect(conflictOf(shown, { ...shown, policies: ["a", "theirs"] }, edits)).toMatch("changed policies");
-  expect(conflictOf(undefined, shown, edits)).toMatch("taken meanwhile");
-  expect(conflictOf(shown, undefined, edits)).toMatch("deleted");
+  expect(conflictOf(shown, { ...shown, policies: ["a", "theirs"] }, edits)?.("Bob")).toMatch("changed policies");
+  expect(conflictOf(undefined, shown, edits)?.("Bob")).toMatch("taken meanwhile");
+  expect(conflictOf(shown, undefined, edits)?.("Bob")).toMatch("deleted");
 });
 
 it("a list that a read shows as a map is edited as its pairs", () => {

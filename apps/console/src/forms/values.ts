@@ -69,18 +69,22 @@ export function bodyOf(fields: Fields, edits: Edits): JsonObject {
   );
 }
 
-/** Tells why edits of the object as it was `shown` must not be saved to it as it is `now`. A missing object is undefined. */
+/**
+ * Tells why edits of the object as it was `shown` must not be saved to it as it is `now`, given who has changed it. A missing object is
+ * undefined.
+ */
 export function conflictOf(
   shown: JsonObject | undefined,
   now: JsonObject | undefined,
   edits: Edits,
-): string | undefined {
-  if (shown === undefined) return now && "this name was taken meanwhile. Saving again changes that object";
-  if (now === undefined) return "another client deleted this, or your token can no longer read it";
+): ((who: string) => string) | undefined {
+  if (shown === undefined) return now && (() => "this name was taken meanwhile. Saving again changes that object");
+  if (now === undefined) return (who) => `${who} deleted this, or your token can no longer read it`;
   const text = (object: JsonObject, name: string): string => JSON.stringify(storedValue(object, name) ?? null);
   const changed = Object.keys(edits).filter((name) => text(shown, name) !== text(now, name));
   if (changed.length === 0) return undefined;
-  return `another client changed ${changed.join(" and ")} during your edit. Save again to replace that, or discard your edit to see it`;
+  return (who) =>
+    `${who} changed ${changed.join(" and ")} during your edit. Save again to replace that, or discard your edit to see it`;
 }
 
 export function durationText(seconds: number): string {

@@ -1,10 +1,9 @@
-import { useMutation } from "@tanstack/react-query";
 import { ChevronsUpDown, Layers, LogOut, Menu, Search, X } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
 import { goTo, useNamespace } from "../api/location.ts";
 import { useSealStatus } from "../api/node.ts";
-import { useLoad } from "../api/queries.ts";
+import { useLoad, useOnce } from "../api/queries.ts";
 import { hasStatus, read } from "../api/request.ts";
 import { useRules } from "../api/rules.ts";
 import { Button } from "../components/button.tsx";
@@ -103,7 +102,7 @@ function LogoutButton({ session }: { readonly session: Session }): ReactNode {
     end("logout", { revokes });
     goTo("/login");
   };
-  const listing = useMutation({
+  const listing = useOnce({
     mutationFn: () => dependentsOf(session),
     onSuccess: ({ count }) => count === 0 && logOut(true),
     // The token is a batch token, has ended, or may not revoke itself.

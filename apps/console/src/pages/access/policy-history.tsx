@@ -121,6 +121,8 @@ function Restore({ name, history, chosen, text }: VersionProps & { readonly text
       icon={Undo2}
       title={`Restore version ${chosen} of ${name}?`}
       command={["policy", "rollback", `-version=${chosen}`, ...(hasExpired ? ["-ttl=0"] : []), name]}
+      basis={body.cas}
+      isReady={current.text !== undefined || current.error !== null}
       run={() => write(`sys/policies/acl/${name}`, body)}
       onDone={() => goTo(`${policyHref(name)}?view=history`, { replace: true })}
     >

@@ -3,6 +3,7 @@
 import { Trash2 } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { goTo, useParameter } from "../../api/location.ts";
+import { OutdatedError } from "../../api/outdated.ts";
 import { policyHref } from "../../api/paths.ts";
 import { useLoad } from "../../api/queries.ts";
 import { GatedError, hasStatus, orMissing, read, write } from "../../api/request.ts";
@@ -66,6 +67,8 @@ export function PolicyPage({ name }: { readonly name: string }): ReactNode {
       title={`Delete the policy ${name}?`}
       typed={name}
       command={["policy", "delete", name]}
+      basis={stored.data.policy}
+      readBasis={async () => (await read<StoredPolicy>(path)).policy}
       onDone={() => goTo("/access/policies")}
     >
       <Effects name={name} text="# deleted" />
@@ -115,8 +118,8 @@ function PolicyEditor({ name, policy, mayWrite }: PolicyEditorProps): ReactNode 
     const now = current?.policy ?? null;
     if (now === base) return current;
     setDraft({ base: now, text });
-    throw new Error(
-      "Nothing was saved: the policy changed during your edit. The comparison above is with its new text.",
+    throw new OutdatedError(
+      () => "Nothing was saved: the policy changed during your edit. The comparison below is with its new text.",
     );
   };
   const save = async (): Promise<void> => {

@@ -261,8 +261,7 @@ function ApproverSteps({ request }: { readonly request: HeldRequest }): ReactNod
         </ActionButton>
         {isAsked && mayApprove && (
           <ActionButton
-            // The dialog closes if the object changes behind it.
-            key={change?.id}
+            basis={change?.id}
             look="primary"
             verb="Approve"
             icon={Check}

@@ -89,6 +89,7 @@ export function NodeActions({
           title={`${node.name}: ${chosen.verb.toLowerCase()}?`}
           typed={chosen.after(node) === undefined ? node.name : undefined}
           command={["operator", "raft", chosen.name, node.name]}
+          basis={nodes.map(({ name, voter, online }) => [name, voter, online])}
           run={() => write(RAFT + chosen.name, { server_id: node.name })}
           onClose={close}
         >

@@ -1,9 +1,10 @@
 /** Runs one operation of a mount. Nothing is sent when the page opens, because a read may issue a credential. */
-import { useMutation } from "@tanstack/react-query";
+
 import { type ReactNode, useState } from "react";
 import { isObject, type Json, type JsonObject, textOf } from "../../api/json.ts";
 import { useParameter } from "../../api/location.ts";
 import type { Query } from "../../api/paths.ts";
+import { useOnce } from "../../api/queries.ts";
 import { type Envelope, request } from "../../api/request.ts";
 import { SubmitButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
@@ -44,7 +45,7 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
   // The description gives a read the fields of the write beside it.
   const fields = operation === "update" || endpoint.operations.update === undefined ? endpoint.fields : {};
   const takesText = task !== undefined && ("plaintext" in fields || "ciphertext" in fields);
-  const run = useMutation({
+  const run = useOnce({
     mutationFn: () => {
       const { plaintext } = edits;
       const encoded = takesText && isText && typeof plaintext === "string" && { plaintext: toBase64(plaintext) };

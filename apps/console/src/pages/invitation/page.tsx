@@ -1,9 +1,8 @@
 /** The page of an invitation's link. It needs no login, and only its form spends the link. */
-import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState, useSyncExternalStore } from "react";
 import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
-import { useLoad } from "../../api/queries.ts";
+import { useLoad, useOnce } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
 import { LinkButton, SubmitButton } from "../../components/button.tsx";
 import { Value } from "../../components/copy.tsx";
@@ -56,7 +55,7 @@ function Acceptance({ offer, accept }: AcceptanceProps): ReactNode {
   const [password, setPassword] = useState("");
   const [codes, setCodes] = useState<Readonly<Record<string, string>>>({});
   const [isSet, setSet] = useState(false);
-  const run = useMutation({
+  const run = useOnce({
     mutationFn: async () => {
       const passcodes = new Map(factors.map(({ method_id: id }) => [id, codes[id]?.replaceAll(" ", "") ?? ""]));
       const keys = Object.fromEntries(factors.map(({ method_id: id, key }) => [id, key]));

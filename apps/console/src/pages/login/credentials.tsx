@@ -1,7 +1,7 @@
-import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { BASE, goTo, inNamespace, useNamespace, useParameter } from "../../api/location.ts";
 import { useMounts } from "../../api/node.ts";
+import { useOnce } from "../../api/queries.ts";
 import { hasStatus } from "../../api/request.ts";
 import { SubmitButton } from "../../components/button.tsx";
 import { Form, inputsOf, Segments, TextField } from "../../components/form.tsx";
@@ -32,7 +32,7 @@ export function Credentials({ accept, onWrapping }: CredentialsProps): ReactNode
   const listedMount = listed.find(({ type }) => type === method)?.path.slice("auth/".length, -1);
   const usualMount = lastMount ?? listedMount ?? method;
 
-  const login = useMutation({
+  const login = useOnce({
     mutationFn: async () => {
       const query = new URLSearchParams(location.search);
       query.set("namespace", typed.namespace.trim());

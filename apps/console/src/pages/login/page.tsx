@@ -1,7 +1,8 @@
 /** The login. It appears at the address of the page that was asked for, and that page follows it. */
-import { useMutation } from "@tanstack/react-query";
+
 import { type ReactNode, useEffect, useState } from "react";
 import { goTo } from "../../api/location.ts";
+import { useOnce } from "../../api/queries.ts";
 import { Page } from "../../components/layout.tsx";
 import { lazy } from "../../components/lazy.tsx";
 import { Failure, Loading, Notice } from "../../components/states.tsx";
@@ -32,7 +33,7 @@ export function LoginPage(): ReactNode {
     else await begin(auth.client_token, auth, way);
   };
 
-  const { mutate: returnFromProvider, ...oidc } = useMutation({
+  const { mutate: returnFromProvider, ...oidc } = useOnce({
     mutationFn: async () => {
       const [answer, login] = [new URLSearchParams(location.search), takeOidcLogin()];
       goTo(login?.page ?? "/login", { replace: true });

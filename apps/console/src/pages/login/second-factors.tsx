@@ -1,5 +1,5 @@
-import { useMutation } from "@tanstack/react-query";
 import { Fragment, type ReactNode, useState } from "react";
+import { useOnce } from "../../api/queries.ts";
 import { Button, SubmitButton } from "../../components/button.tsx";
 import { Form, SelectField, TextField } from "../../components/form.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
@@ -26,7 +26,7 @@ export function SecondFactors({ requirement, accept, onCancel }: SecondFactorsPr
     const method = any.find(({ id }) => id === choices[name]) ?? any[0];
     return method === undefined ? [] : [{ name, any, method }];
   });
-  const validation = useMutation({
+  const validation = useOnce({
     mutationFn: async () => {
       const given = new Map(constraints.map(({ method: { id } }) => [id, codes[id]?.replaceAll(" ", "") ?? ""]));
       await accept(await giveSecondFactors(requirement.mfa_request_id, given));

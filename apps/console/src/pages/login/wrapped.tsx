@@ -1,7 +1,8 @@
 /** A wrapping token that was pasted in place of a login's token. */
-import { useMutation } from "@tanstack/react-query";
+
 import type { ReactNode } from "react";
 import { isObject, type Json } from "../../api/json.ts";
+import { useOnce } from "../../api/queries.ts";
 import { request } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Facts } from "../../components/layout.tsx";
@@ -13,11 +14,11 @@ import { ANONYMOUS, type Wrapping } from "./methods.ts";
 
 export default function Wrapped({ wrapping, onClose }: { wrapping: Wrapping; onClose: () => void }): ReactNode {
   const { token, creation_path: path, creation_time: time, creation_ttl: seconds } = wrapping;
-  const unwrapping = useMutation({
+  const unwrapping = useOnce({
     mutationFn: () =>
       request<Json>({ operation: "update", path: "sys/wrapping/unwrap", body: { token }, exact: true, ...ANONYMOUS }),
   });
-  const login = useMutation({ mutationFn: (inner: string) => begin(inner) });
+  const login = useOnce({ mutationFn: (inner: string) => begin(inner) });
   if (unwrapping.isSuccess) {
     const auth = isObject(unwrapping.data) ? unwrapping.data["auth"] : undefined;
     const inner = isObject(auth) ? auth["client_token"] : undefined;

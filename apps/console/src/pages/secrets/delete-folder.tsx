@@ -49,7 +49,8 @@ export function LastSecretNote({ entry }: { readonly entry: Entry }): ReactNode 
 }
 
 function DeleteFolderDialog({ entry, onClose }: { readonly entry: Entry; readonly onClose: () => void }): ReactNode {
-  const query = useLoad(["folder-deletion", entry.path], () => planFolderDeletion(api, folderAt(entry)));
+  const readPlan = (): Promise<FolderPlan> => planFolderDeletion(api, folderAt(entry));
+  const query = useLoad(["folder-deletion", entry.path], readPlan);
   const [title, plan] = [`Delete ${entry.path}?`, query.data];
   if (plan === undefined) {
     return (
@@ -65,6 +66,8 @@ function DeleteFolderDialog({ entry, onClose }: { readonly entry: Entry; readonl
       title={title}
       typed={entry.name.split("/").at(-2)}
       command={["kv", "delete", "-recursive", entry.path]}
+      basis={plan}
+      readBasis={readPlan}
       run={async () => announce(entry, await deleteFolder(api, plan))}
       onClose={onClose}
     >

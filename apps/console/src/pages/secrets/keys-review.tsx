@@ -2,13 +2,15 @@
 import { CHANGE_SECRETS_MAX, changesOf } from "@strongroom/workflows/promote";
 import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";
-import { useAction, useLoad } from "../../api/queries.ts";
+import { OutdatedError } from "../../api/outdated.ts";
+import { useLoad } from "../../api/queries.ts";
 import { GatedError } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
+import { ConfirmButton, Conflict, useConfirmation } from "../../components/confirmation.tsx";
 import { FoldedCommand } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
-import { Failure, Loaded, Notice, Warnings } from "../../components/states.tsx";
+import { Failure, Loaded, Warnings } from "../../components/states.tsx";
 import { type Found, type PlannedWrite, readPaths, readSecrets } from "./batch.ts";
 import { ChangesBySecret } from "./changes.tsx";
 import { counted, durationText, erasedByWrite, lifetimeSeconds, versionsKept, versionsText } from "./retention.ts";
@@ -55,23 +57,25 @@ export function KeysReview({
   onClose,
 }: KeysReviewProps): ReactNode {
   const rules = useRules();
-  const [conflicts, setConflicts] = useState(0);
+  const [isOutdated, setOutdated] = useState(false);
   const folder = place.path.endsWith("/") ? place : folderOf(place);
   // The watch does not refresh this key: only what the user has reviewed may be saved.
-  const query = useLoad(["keys-review", place.path, conflicts], () =>
-    planOf(folder, { wanted, seen: conflicts === 0 ? seen : undefined }, rules),
-  );
-  const saving = useAction(
-    async (writes: Plan["writes"]) => {
-      await check?.();
-      return save(writes, rules);
-    },
-    (warnings, writes) => {
-      if (warnings === undefined) return setConflicts(conflicts + 1);
-      return onSaved(`Saved ${counted(writes.length, "secret")}.`, warnings);
-    },
+  const query = useLoad(["keys-review", place.path, isOutdated], () =>
+    planOf(folder, { wanted, seen: isOutdated ? undefined : seen }, rules),
   );
   const writes = query.data?.writes ?? [];
+  const run = async (): Promise<readonly string[]> => {
+    await check?.();
+    const warnings = await save(writes, rules);
+    if (warnings !== undefined) return warnings;
+    setOutdated(true);
+    throw new OutdatedError(
+      (who) => `Nothing was saved: ${who} has changed one of these secrets. Below is what you would change now.`,
+    );
+  };
+  const saving = useConfirmation(run, (warnings) => onSaved(`Saved ${counted(writes.length, "secret")}.`, warnings), {
+    isReady: query.isSuccess,
+  });
   const unchanged = wanted.length - writes.length;
   const secrets = writes.map(({ entry, snapshot, data }) => ({
     name: entry.name.slice(folder.name.length),
@@ -79,11 +83,7 @@ export function KeysReview({
   }));
   return (
     <Dialog title={`Save in ${place.path}?`} onClose={onClose}>
-      {conflicts > 0 && (
-        <Notice tone="warn">
-          Nothing was saved: another client has changed one of these secrets. Below is what you would change now.
-        </Notice>
-      )}
+      <Conflict of={saving} />
       <Loaded query={query}>
         {({ losses }) => (
           <>
@@ -102,15 +102,7 @@ export function KeysReview({
       <div className="row end">
         <Button onClick={onClose}>Back</Button>
         {!(saving.error instanceof GatedError) && (
-          <Button
-            key={conflicts}
-            look={conflicts > 0 ? "danger" : "primary"}
-            busy={saving.isPending || query.isFetching}
-            disabled={writes.length === 0}
-            onClick={(event) => event.detail < 2 && saving.mutate(writes)}
-          >
-            {conflicts > 0 ? "Save anyway" : "Save"}
-          </Button>
+          <ConfirmButton of={saving} verb="Save" disabled={writes.length === 0} onClick={saving.confirm} />
         )}
       </div>
     </Dialog>

@@ -4,6 +4,7 @@ import { variableNamesIn } from "@strongroom/variables";
 import { type Column, noteOf, type Offer, offersBetween, rowId, staleKeys } from "@strongroom/workflows/promote";
 import { folderOf as sharedFolderOf } from "@strongroom/workflows/shares";
 import { type ReactNode, useState } from "react";
+import { OutdatedError } from "../../api/outdated.ts";
 import { useLoad } from "../../api/queries.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { api } from "../../api/workflows.ts";
@@ -136,19 +137,14 @@ function Review({ secrets, ...props }: ReviewProps): ReactNode {
   return <KeysReview {...props} wanted={secrets} seen={secrets} check={() => requireAsCompared(secrets, rules)} />;
 }
 
-/** Throws an `Error` for the user if a chosen value has changed at the source, or a destination has been deleted. */
+/** Throws `OutdatedError` if a chosen value has changed at its source. */
 async function requireAsCompared(secrets: ReviewProps["secrets"], rules: Rules): Promise<void> {
-  const now = await readSecrets(
-    [...secrets.map(({ sourceEntry }) => sourceEntry), ...secrets.map(({ entry }) => entry)],
-    rules,
-  );
-  for (const [index, { sourceEntry, entry, snapshot, set }] of secrets.entries()) {
-    const [from, to] = [now[index], now[secrets.length + index]];
-    const [stale] = staleKeys(set, from ? dataIn(from.snapshot) : {});
-    const isDeleted = snapshot.state === "present" && to?.snapshot.state !== "present";
-    if (stale === undefined && !isDeleted) continue;
-    const change = isDeleted ? `${entry.path} was deleted` : `${stale} has changed in ${sourceEntry.path}`;
-    throw new Error(`Nothing was saved, because ${change}. Go back, and choose "Read again".`);
+  const sources = secrets.map(({ sourceEntry }) => sourceEntry);
+  for (const [index, { entry, snapshot }] of (await readSecrets(sources, rules)).entries()) {
+    const [stale] = staleKeys(secrets[index]?.set ?? {}, dataIn(snapshot));
+    if (stale === undefined) continue;
+    const text = `Nothing was saved, because ${stale} has changed in ${entry.path}. Go back to the new comparison.`;
+    throw new OutdatedError(() => text, { isFinal: true });
   }
 }
 

@@ -2,10 +2,12 @@ import { changesOf } from "@strongroom/workflows/promote";
 import { type ReactNode, useState } from "react";
 import { secretWords } from "../../api/command-line.ts";
 import { isObject, type JsonObject } from "../../api/json.ts";
-import { useAction, useLoad } from "../../api/queries.ts";
+import { OutdatedError } from "../../api/outdated.ts";
+import { useLoad } from "../../api/queries.ts";
 import { GatedError, hasCode } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
+import { ConfirmButton, Conflict, useConfirmation } from "../../components/confirmation.tsx";
 import { FoldedCommand } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
@@ -33,7 +35,6 @@ interface ReviewProps {
 
 /** Shows an edit and saves it. If another client has changed the same keys, nothing is saved and the merged edit is shown instead. */
 export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, onClose }: ReviewProps): ReactNode {
-  const [conflict, setConflict] = useState("");
   const [typedVersion, setTypedVersion] = useState<string>();
   const rules = useRules();
   const stored = useLoad(["secret", "review", entry.path, known.version], () => readStored(entry, rules));
@@ -41,35 +42,37 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
   const changes = isPatch ? changesOfPatch(data) : changesOf(dataIn(base), data);
   const edit = { entry, snapshot: base, data, isPatch };
   const patches = needsPatch(edit, rules);
-  const saving = useAction(
-    async (): Promise<{ newer?: Snapshot; warnings?: readonly string[] }> => {
-      // A change would add its keys to a secret that the user does not know of.
-      const existing = base.state === "missing" && entry.hasVersions ? await readSecret(entry, rules) : undefined;
-      if (existing?.state === "present") return { newer: existing };
-      try {
-        const warnings = await save([edit], rules);
-        return warnings === undefined ? { newer: await readSecret(entry, rules) } : { warnings };
-      } catch (error) {
-        if (hasCode(error, "check_and_set_required")) setTypedVersion("");
-        throw error;
-      }
-    },
-    ({ newer, warnings }) => {
-      if (newer === undefined) {
-        report(entry, "Saved.", warnings);
-        return onSaved();
-      }
-      setConflict(
-        typedVersion ? `Nothing was saved: ${typedVersion} is not the current version.` : conflictOf(base, newer),
-      );
-      onRebase(newer, newer.state === "present" && !isPatch ? withChanges(newer.data, changes) : data);
-    },
-  );
+  const attempt = async (): Promise<{ newer?: Snapshot; warnings?: readonly string[] }> => {
+    // A change would add its keys to a secret that the user does not know of.
+    const existing = base.state === "missing" && entry.hasVersions ? await readSecret(entry, rules) : undefined;
+    if (existing?.state === "present") return { newer: existing };
+    try {
+      const warnings = await save([edit], rules);
+      return warnings === undefined ? { newer: await readSecret(entry, rules) } : { warnings };
+    } catch (error) {
+      if (hasCode(error, "check_and_set_required")) setTypedVersion("");
+      throw error;
+    }
+  };
+  const run = async (): Promise<void> => {
+    const { newer, warnings } = await attempt();
+    if (newer === undefined) return report(entry, "Saved.", warnings);
+    const canMerge = newer.state === "present" && !isPatch;
+    const merged = canMerge ? withChanges(newer.data, changes) : data;
+    if (canMerge && changesOf(newer.data, merged).length === 0)
+      return report(entry, "The secret already has these values.");
+    onRebase(newer, merged);
+    throw new OutdatedError((who) =>
+      typedVersion ? `Nothing was saved: ${typedVersion} is not the current version.` : conflictOf(base, newer, who),
+    );
+  };
+  const saving = useConfirmation(run, onSaved, { isReady: !stored.isPending });
+  const isUnchanged = changes.length === 0 && (base.state === "present" || isPatch);
   const isNew = base.state === "missing" || base.version === 0;
   return (
     <Dialog title={`Save ${entry.path}?`} onClose={onClose}>
       <InvisibleNote label="The name" text={entry.name} />
-      {conflict !== "" && <Notice tone="warn">{conflict}</Notice>}
+      <Conflict of={saving} />
       {base.state === "unreadable" && !isPatch && !isNew && (
         <Notice tone="warn">This replaces all keys that the secret has now.</Notice>
       )}
@@ -93,16 +96,8 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
       <Failure error={saving.error} />
       <div className="row end">
         <Button onClick={onClose}>Back</Button>
-        {/* The new key takes the focus away, so that a second press of Enter does not confirm the merge unread. */}
-        {!(saving.error instanceof GatedError) && (
-          <Button
-            key={conflict}
-            look={conflict ? "danger" : "primary"}
-            busy={saving.isPending || stored.isPending}
-            onClick={(event) => event.detail < 2 && saving.mutate()}
-          >
-            {conflict ? "Save anyway" : "Save"}
-          </Button>
+        {!(saving.error instanceof GatedError || isUnchanged) && (
+          <ConfirmButton of={saving} verb="Save" onClick={saving.confirm} />
         )}
       </div>
     </Dialog>
@@ -129,7 +124,7 @@ function commandOf(
   return ["kv", "patch", ...method, ...cas, ...removed, entry.path, ...values];
 }
 
-function conflictOf(base: Snapshot, newer: Snapshot): string {
+function conflictOf(base: Snapshot, newer: Snapshot, who: string): string {
   const theirs = changesOf(dataIn(base), dataIn(newer)).map(({ key }) => key);
   const merge = newer.state === "present" ? " Below is what your edit changes in it; its other keys stay." : "";
   if (base.state === "missing") {
@@ -138,5 +133,5 @@ function conflictOf(base: Snapshot, newer: Snapshot): string {
     return `Nothing was saved: a secret with this name ${certainty}.${merge}`;
   }
   const keys = theirs.length > 0 ? ` (${theirs.join(", ")})` : "";
-  return `Nothing was saved: another client changed this secret during your edit${keys}.${merge}`;
+  return `Nothing was saved: ${who} changed this secret during your edit${keys}.${merge}`;
 }

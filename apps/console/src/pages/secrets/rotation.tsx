@@ -3,7 +3,7 @@ import { type ReactNode, useState } from "react";
 import { useLoad } from "../../api/queries.ts";
 import { orMissing, read, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
-import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
+import { ActionButton, ActionDialog, DeleteButton, Opener } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
@@ -28,7 +28,7 @@ export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
   const { may } = useRules();
   // The node lets only a token that may write the secret change its rotation.
   const mayWrite = may(apiPath(entry, "data"), "update", "patch");
-  const query = useLoad(["secret", settings], () => orMissing(read<Schedule>(settings)));
+  const query = useLoad(["secret", settings], () => readSchedule(entry));
   const actionsFor = (schedule: Schedule | null): ReactNode => (
     <>
       {schedule && mayWrite && may(settings, "delete") && (
@@ -42,7 +42,9 @@ export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
         </DeleteButton>
       )}
       {mayWrite && may(settings, "update") && (
-        <ScheduleButton key={schedule?.period} entry={entry} schedule={schedule} />
+        <Opener text={schedule ? "Change" : "Set a schedule"}>
+          {(onClose) => <ScheduleDialog entry={entry} schedule={schedule} onClose={onClose} />}
+        </Opener>
       )}
       {schedule?.key && mayWrite && may(rotate, "update") && (
         <ActionButton
@@ -52,6 +54,8 @@ export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
           text="Rotate now"
           title={`Rotate ${entry.path}?`}
           command={["kv", "rotate", entry.path]}
+          basis={schedule.key}
+          readBasis={async () => (await readSchedule(entry))?.key}
           run={() => write(rotate)}
         >
           <p>
@@ -91,10 +95,31 @@ export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
   );
 }
 
-function ScheduleButton({ entry, schedule }: { readonly entry: Entry; readonly schedule: Schedule | null }): ReactNode {
-  const [period, setPeriod] = useState(schedule?.period ?? "720h");
-  const [key, setKey] = useState(schedule?.key ?? "");
-  const [policy, setPolicy] = useState(schedule?.password_policy ?? "");
+function readSchedule(entry: Entry): Promise<Schedule | null> {
+  return orMissing(read<Schedule>(apiPath(entry, "rotation")));
+}
+
+/** Returns what the dialog shows of a schedule. */
+function settingsOf(schedule: Schedule | null) {
+  const { period = "720h", key = "", password_policy: policy = "", webhook_url: webhook } = schedule ?? {};
+  return { period, key, policy, webhook };
+}
+
+interface ScheduleDialogProps {
+  readonly entry: Entry;
+  readonly schedule: Schedule | null;
+  readonly onClose: () => void;
+}
+
+/** A field that the user has not edited follows the stored schedule. */
+function ScheduleDialog({ entry, schedule, onClose }: ScheduleDialogProps): ReactNode {
+  const [edits, setEdits] = useState<Partial<Record<"key" | "period" | "policy", string>>>({});
+  const shown = { ...settingsOf(schedule), ...edits };
+  const { period, key, policy } = shown;
+  const input = (name: keyof typeof edits) => ({
+    value: shown[name],
+    onChange: (text: string) => setEdits({ ...edits, [name]: text }),
+  });
   // The command keeps a setting whose flag is missing, so a cleared one needs its empty flag.
   const flags = [
     `-period=${period}`,
@@ -102,12 +127,14 @@ function ScheduleButton({ entry, schedule }: { readonly entry: Entry; readonly s
     ...(policy || schedule?.password_policy ? [`-password-policy=${policy}`] : []),
   ];
   return (
-    <ActionButton
+    <ActionDialog
       verb="Save"
-      text={schedule ? "Change" : "Set a schedule"}
       title="Rotation schedule"
       command={["kv", "rotation", "set", ...flags, entry.path]}
+      basis={settingsOf(schedule)}
+      readBasis={async () => settingsOf(await readSchedule(entry))}
       run={() => write(apiPath(entry, "rotation"), { period, key, password_policy: policy })}
+      onClose={onClose}
     >
       {schedule?.webhook_url && (
         <p>
@@ -115,14 +142,9 @@ function ScheduleButton({ entry, schedule }: { readonly entry: Entry; readonly s
           <code>{schedule.webhook_url}</code>.
         </p>
       )}
-      <TextField label="Period" hint="A duration, such as 720h." required value={period} onChange={setPeriod} />
-      <TextField
-        label="Key"
-        hint="The key that rotates. Without one the secret only becomes due."
-        value={key}
-        onChange={setKey}
-      />
-      <TextField label="Password policy" hint="Leave it empty for the default." value={policy} onChange={setPolicy} />
-    </ActionButton>
+      <TextField label="Period" hint="A duration, such as 720h." required {...input("period")} />
+      <TextField label="Key" hint="The key that rotates. Without one the secret only becomes due." {...input("key")} />
+      <TextField label="Password policy" hint="Leave it empty for the default." {...input("policy")} />
+    </ActionDialog>
   );
 }

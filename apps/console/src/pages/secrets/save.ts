@@ -1,10 +1,11 @@
 /** Saves edits of secrets as one change, which the node compares with what the user saw. */
 import { type ChangedSecret, changeBody, changesOf } from "@strongroom/workflows/promote";
+import { OutdatedError } from "../../api/outdated.ts";
 import { ApiError, type Envelope, GatedError, request, write } from "../../api/request.ts";
 import type { Rules } from "../../api/rules.ts";
-import { type PlannedWrite, writeAll } from "./batch.ts";
+import { type PlannedWrite, readSecrets, writeAll } from "./batch.ts";
 import { patchOf } from "./fields.ts";
-import { apiPath, bodyFor, dataIn, isConflict, isSame, readSecret } from "./store.ts";
+import { apiPath, bodyFor, dataIn, isConflict, isSame, readSecret, type Snapshot } from "./store.ts";
 
 export interface Edit extends PlannedWrite {
   /** True if `data` is a patch for a secret that the token may not read. */
@@ -18,9 +19,38 @@ interface Applied {
 
 /**
  * Saves all edits and returns the warnings. Saves none, and returns undefined, if that would undo another client's write.
- * Throws `GatedError` if the user can ask for an approval.
+ * Throws `GatedError` if the user can ask for an approval, and `OutdatedError` if one of the secrets is gone.
  */
 export async function save(edits: readonly Edit[], rules: Rules): Promise<readonly string[] | undefined> {
+  const warnings = await send(edits, rules);
+  if (warnings === undefined) await requireKept(edits, rules);
+  return warnings;
+}
+
+/** A save would bring a deleted secret back with only some of its keys, or fork a moved one at its old path. */
+async function requireKept(edits: readonly Edit[], rules: Rules): Promise<void> {
+  const existing = edits.filter(({ snapshot }) => exists(snapshot)).map(({ entry }) => entry);
+  const gone = (await readSecrets(existing, rules)).find(({ snapshot }) => snapshot.version === 0 || isGone(snapshot));
+  if (gone === undefined) return;
+  const { entry, snapshot } = gone;
+  const fate =
+    snapshot.state === "deleted"
+      ? "was deleted meanwhile. To save your edit, first undelete it under Versions"
+      : snapshot.state === "destroyed"
+        ? "was destroyed meanwhile"
+        : "was moved or deleted meanwhile. Search for its new path, or look in the trash";
+  throw new OutdatedError(() => `Nothing was saved: ${entry.path} ${fate}.`, { isFinal: true });
+}
+
+function exists({ state, version = 0 }: Snapshot): boolean {
+  return state === "present" || (state === "unreadable" && version > 0);
+}
+
+function isGone({ state }: Snapshot): boolean {
+  return state !== "present" && state !== "unreadable";
+}
+
+async function send(edits: readonly Edit[], rules: Rules): Promise<readonly string[] | undefined> {
   try {
     const secrets = edits.flatMap((edit) => changedSecret(edit) ?? []);
     return await (secrets.length < edits.length ? writePlainly(edits, rules) : sendChange(secrets));

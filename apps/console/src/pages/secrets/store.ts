@@ -134,6 +134,14 @@ export async function readSecret(entry: Entry, rules: Rules, version?: number): 
   }
 }
 
+/** Returns the values of a version. Throws an error for the user if it has none that the token may read. */
+export async function readValues(entry: Entry, rules: Rules, version: number): Promise<JsonObject> {
+  const snapshot = await readSecret(entry, rules, version);
+  if (snapshot.state === "unreadable" && snapshot.refusal) throw snapshot.refusal;
+  if (snapshot.state !== "present") throw new Error(`Version ${version} is ${snapshot.state}.`);
+  return snapshot.data;
+}
+
 /** Deletes the secret if it is still as in `base`. The node compares only the number of a version, so the rest is compared here. */
 export async function deleteIfUnchanged(entry: Entry, rules: Rules, base: Snapshot): Promise<Outcome> {
   const newer = await readSecret(entry, rules);

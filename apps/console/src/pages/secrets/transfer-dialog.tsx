@@ -1,4 +1,4 @@
-import { CopyPlus } from "lucide-react";
+import { CopyPlus, TextCursorInput } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { goTo } from "../../api/location.ts";
 import { type Mount, useMounts } from "../../api/node.ts";
@@ -14,9 +14,10 @@ import { apiPath, type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
 import { keepsVersions, mayWithin, type Transfer, type TransferKind, transfer, whyImmovable } from "./transfer.ts";
 import { readConfig } from "./write-effects.tsx";
 
+const VERBS = { copy: "Copy", move: "Move" };
 const SHARES = { "": "Do not move", take: "Move anyway, and take them along", leave: "Move anyway, and leave them" };
 
-/** Offers to copy or move a secret or a folder, if the token can do that. */
+/** Offers to rename, copy or move a secret or a folder, if the token can do that. */
 export function TransferButton({ source }: { readonly source: Entry }): ReactNode {
   const rules = useRules();
   const stores = useMounts().data?.stores ?? [];
@@ -25,10 +26,21 @@ export function TransferButton({ source }: { readonly source: Entry }): ReactNod
   );
   const kinds = kindsFor(source, rules);
   if (kinds.length === 0 || mounts.length === 0) return null;
+  const mayRename =
+    kinds.includes("move") && source.name !== "" && mounts.some(({ path }) => path === source.mount.path);
   return (
-    <Opener icon={CopyPlus} text={kinds.length > 1 ? "Copy or move" : kinds[0] === "copy" ? "Copy to" : "Move to"}>
-      {(onClose) => <TransferDialog source={source} kinds={kinds} mounts={mounts} onClose={onClose} />}
-    </Opener>
+    <>
+      {mayRename && (
+        <Opener icon={TextCursorInput} text="Rename">
+          {(onClose) => (
+            <TransferDialog isRename source={source} kinds={["move"]} mounts={[source.mount]} onClose={onClose} />
+          )}
+        </Opener>
+      )}
+      <Opener icon={CopyPlus} text={kinds.length > 1 ? "Copy or move" : kinds[0] === "copy" ? "Copy to" : "Move to"}>
+        {(onClose) => <TransferDialog source={source} kinds={kinds} mounts={mounts} onClose={onClose} />}
+      </Opener>
+    </>
   );
 }
 
@@ -48,10 +60,12 @@ interface TransferDialogProps {
   readonly kinds: readonly TransferKind[];
   /** The engines in which the token may create a secret. */
   readonly mounts: readonly Mount[];
+  /** A rename is a move within the engine. */
+  readonly isRename?: boolean;
   readonly onClose: () => void;
 }
 
-function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps): ReactNode {
+function TransferDialog({ source, kinds, mounts, isRename, onClose }: TransferDialogProps): ReactNode {
   const rules = useRules();
   const [kind, setKind] = useState(kinds[0] ?? "copy");
   const [mountPath, setMountPath] = useState(source.mount.path);
@@ -65,13 +79,10 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
   const [isForced, setForced] = useState(false);
   const isFolder = source.path.endsWith("/");
   const mount = mounts.find(({ path }) => path === mountPath) ?? mounts[0] ?? source.mount;
-  // As with `cp`, a secret keeps its name in a destination that ends in a slash.
-  const isInside = name === "" || name.endsWith("/");
-  const ending = isFolder ? (isInside ? "" : "/") : isInside ? (source.name.split("/").at(-1) ?? "") : "";
-  const target = entryAt(mount, name + ending);
+  const target = entryAt(mount, destinationName(source, name));
   const isWhole = !wasRefused && keepsVersions({ kind, source, target }, rules);
   const asked = { kind, source, target, skipsExisting, isWhole, isForced: kind === "move" && isForced };
-  const verb = kind === "copy" ? "Copy" : "Move";
+  const verb = isRename ? "Rename" : VERBS[kind];
   const seesShares = rules.may(`sys/shares/${source.path.slice(0, source.path.lastIndexOf("/") + 1)}`, "list");
   const isObstructed = kind === "move" && obstructed === target.path;
   const choice = isObstructed ? shares : "";
@@ -113,15 +124,17 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
     >
       {kinds.length > 1 && (
         <div>
-          <Segments label="Action" value={kind} options={{ copy: "Copy", move: "Move" }} onChange={setKind} />
+          <Segments label="Action" value={kind} options={VERBS} onChange={setKind} />
         </div>
       )}
-      <SelectField
-        label="To engine"
-        value={mount.path}
-        options={optionsOf(mounts.map(({ path }) => path))}
-        onChange={setMountPath}
-      />
+      {!isRename && (
+        <SelectField
+          label="To engine"
+          value={mount.path}
+          options={optionsOf(mounts.map(({ path }) => path))}
+          onChange={setMountPath}
+        />
+      )}
       <TextField label="New name" hint={`The destination is ${target.path}`} value={name} onChange={setName} />
       {isFolder && (
         <Checkbox label="Leave out secrets that exist there" checked={skipsExisting} onChange={setSkipsExisting} />
@@ -137,6 +150,13 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
       {target.hasVersions && <Losses {...asked} />}
     </ActionDialog>
   );
+}
+
+/** As with `cp`, a secret keeps its name in a destination that ends in a slash. */
+function destinationName(source: Entry, typed: string): string {
+  const isInside = typed === "" || typed.endsWith("/");
+  if (source.path.endsWith("/")) return isInside ? typed : `${typed}/`;
+  return isInside ? typed + (source.name.split("/").at(-1) ?? "") : typed;
 }
 
 function commandOf({ kind, source, target, skipsExisting, isForced }: Transfer, shares: string): string[] {

@@ -1,10 +1,10 @@
 /** The ways from a secret into a program. */
 
 import { envLines, loadsCodeInShell, variablesOf } from "@strongroom/variables";
-import { useMutation } from "@tanstack/react-query";
 import { Terminal } from "lucide-react";
 import type { ReactNode } from "react";
 import type { JsonObject } from "../../api/json.ts";
+import { useOnce } from "../../api/queries.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Dialog, Opener } from "../../components/dialog.tsx";
@@ -13,7 +13,7 @@ import { Failure } from "../../components/states.tsx";
 import type { Entry } from "./store.ts";
 
 export function UsageButton({ entry, data }: { readonly entry: Entry; readonly data: JsonObject }): ReactNode {
-  const save = useMutation({ mutationFn: async () => download(`${entry.name.split("/").at(-1)}.env`, fileOf(data)) });
+  const save = useOnce({ mutationFn: async () => download(`${entry.name.split("/").at(-1)}.env`, fileOf(data)) });
   return (
     <Opener icon={Terminal} text="Use in a program">
       {(onClose) => (

@@ -4,6 +4,7 @@ import { type ReactNode, useState } from "react";
 import { Link, Redirect } from "wouter";
 import { textOf } from "../../api/json.ts";
 import { useParameter } from "../../api/location.ts";
+import { OutdatedError } from "../../api/outdated.ts";
 import { useLoad } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button, RevealButton } from "../../components/button.tsx";
@@ -128,10 +129,25 @@ export function Values({ entry }: { readonly entry: Entry }): ReactNode {
   return (
     <>
       <Loaded query={query}>
-        {(found) => (found === "folder" ? <Redirect replace href={hrefOf(`${entry.path}/`)} /> : contentOf(found))}
+        {(found) => {
+          if (found === "folder") return <Redirect replace href={hrefOf(`${entry.path}/`)} />;
+          const isLacking = found.state === "missing" && version !== undefined;
+          return isLacking ? <NoVersion entry={entry} version={version} /> : contentOf(found);
+        }}
       </Loaded>
       {toDelete && <DeleteDialog entry={entry} base={toDelete} onClose={() => setToDelete(undefined)} />}
     </>
+  );
+}
+
+function NoVersion({ entry, version }: { readonly entry: Entry; readonly version: number }): ReactNode {
+  return (
+    <Empty
+      title={`There is no version ${version}`}
+      action={<Link href={hrefOf(entry.path)}>Show the newest version</Link>}
+    >
+      It has not been written, or is no longer kept.
+    </Empty>
   );
 }
 
@@ -140,7 +156,10 @@ function DeleteDialog({ entry, base, onClose }: { entry: Entry; base: Snapshot; 
   const rules = useRules();
   const run = async (): Promise<void> => {
     const { newer, warnings } = await deleteIfUnchanged(entry, rules, base);
-    if (newer !== undefined) throw new Error("Nothing was deleted: another client has changed this secret meanwhile.");
+    if (newer !== undefined) {
+      const describe = (who: string): string => `Nothing was deleted: ${who} has changed this secret meanwhile.`;
+      throw new OutdatedError(describe, { isFinal: true });
+    }
     report(entry, entry.hasVersions ? `Deleted version ${base.version}.` : "Deleted.", warnings);
   };
   return (

@@ -1,15 +1,14 @@
 import { changesOf } from "@strongroom/workflows/promote";
 import { Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { JsonObject } from "../../api/json.ts";
 import { goTo } from "../../api/location.ts";
 import { useLoad } from "../../api/queries.ts";
-import { write } from "../../api/request.ts";
-import { type Rules, useRules } from "../../api/rules.ts";
+import { read, write } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { offerUndo } from "../../api/undo.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
-import { ActionButton, DeleteButton, Dialog } from "../../components/dialog.tsx";
+import { ActionButton, DeleteButton, Dialog, Opener } from "../../components/dialog.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
@@ -17,26 +16,41 @@ import { Table } from "../../components/table.tsx";
 import { Ago, Moment } from "../../components/time.tsx";
 import { Changes } from "./changes.tsx";
 import { LastSecretNote } from "./delete-folder.tsx";
+import { forgetReport, report } from "./report.tsx";
+import { RestoreDialog } from "./restore-version.tsx";
 import { erasedByWrite, isDeleted, versionsKept } from "./retention.ts";
 import { Settings } from "./settings.tsx";
-import { apiPath, type Entry, folderOf, hrefOf, readSecret, type Version } from "./store.ts";
-import { type Stored, useStored, WriteEffects } from "./write-effects.tsx";
+import { apiPath, type Entry, folderOf, hrefOf, type Metadata, readValues, type Version } from "./store.ts";
+import { type Stored, useStored } from "./write-effects.tsx";
 
 type Row = Version & { readonly number: number; readonly isLive: boolean };
 
 /** What the token can do to one version, by the aspect of the API that does it. */
 const ACTIONS = {
-  delete: { verb: "Delete", result: "Applications can no longer read this version. It can be undeleted." },
-  undelete: { verb: "Undelete", result: "Applications can read this version again." },
-  destroy: { verb: "Destroy", result: "The values of this version are erased. Only a backup can bring them back." },
+  delete: {
+    verb: "Delete",
+    done: "Deleted",
+    result: "Applications can no longer read this version. It can be undeleted.",
+  },
+  undelete: { verb: "Undelete", done: "Undeleted", result: "Applications can read this version again." },
+  destroy: {
+    verb: "Destroy",
+    done: "Destroyed",
+    result: "The values of this version are erased. Only a backup can bring them back.",
+  },
 };
 
 export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
   const at = (aspect: string): string => apiPath(entry, aspect);
-  const rules = useRules();
-  const { may } = rules;
+  const { may } = useRules();
   const [compared, setCompared] = useState<readonly [number, number]>();
 
+  const announce = (aspect: keyof typeof ACTIONS, number: number): void => {
+    if (aspect === "delete" && may(at("undelete"), "update")) {
+      forgetReport(entry);
+      offerUndelete(entry, number);
+    } else report(entry, `${ACTIONS[aspect].done} version ${number}.`);
+  };
   const action = (aspect: keyof typeof ACTIONS, { number }: Row): ReactNode =>
     may(at(aspect), "update") && (
       <ActionButton
@@ -46,7 +60,7 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
         title={`${ACTIONS[aspect].verb} version ${number}?`}
         command={["kv", aspect, `-versions=${number}`, entry.path]}
         run={() => write(at(aspect), { versions: [number] })}
-        onDone={() => aspect === "delete" && may(at("undelete"), "update") && offerUndelete(entry, number)}
+        onDone={() => announce(aspect, number)}
       >
         <p>{ACTIONS[aspect].result}</p>
       </ActionButton>
@@ -57,33 +71,29 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
         Compare
       </Button>
       {may(at("data"), "update") && (
-        <ActionButton
-          look="quiet"
-          verb="Restore"
-          title={`Restore version ${number}?`}
-          command={["kv", "rollback", `-version=${number}`, entry.path]}
-          run={async () => write(at("data"), { data: await valuesOf(entry, rules, number), options: { cas: current } })}
-        >
-          <p>Its values become version {current + 1}, which applications then read.</p>
-          <WriteEffects entry={entry} />
-        </ActionButton>
+        <Opener look="quiet" text="Restore">
+          {(onClose) => <RestoreDialog entry={entry} version={number} onClose={onClose} />}
+        </Opener>
       )}
     </>
   );
-  const erase = may(at("metadata"), "delete") && (
-    <DeleteButton
-      path={at("metadata")}
-      verb="Delete all"
-      icon={Trash2}
-      title={`Delete ${entry.path}?`}
-      typed={entry.name}
-      command={["kv", "metadata", "delete", entry.path]}
-      onDone={() => goTo(hrefOf(folderOf(entry).path))}
-    >
-      <p>The secret is deleted with all its versions and its metadata.</p>
-      <LastSecretNote entry={entry} />
-    </DeleteButton>
-  );
+  const erase = (current: number): ReactNode =>
+    may(at("metadata"), "delete") && (
+      <DeleteButton
+        path={at("metadata")}
+        verb="Delete all"
+        icon={Trash2}
+        title={`Delete ${entry.path}?`}
+        typed={entry.name}
+        basis={current}
+        readBasis={async () => (await read<Metadata>(at("metadata"))).current_version}
+        command={["kv", "metadata", "delete", entry.path]}
+        onDone={() => goTo(hrefOf(folderOf(entry).path))}
+      >
+        <p>The secret is deleted with all its versions, up to version {current}, and its metadata.</p>
+        <LastSecretNote entry={entry} />
+      </DeleteButton>
+    );
 
   const table = (metadata: NonNullable<Stored["metadata"]>, config: Stored["config"]): ReactNode => {
     const { versions, current_version: current } = metadata;
@@ -136,7 +146,7 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
       {({ metadata, config }) =>
         metadata ? (
           <>
-            <Card flush title="Versions" actions={erase}>
+            <Card flush title="Versions" actions={erase(metadata.current_version)}>
               {table(metadata, config)}
             </Card>
             <Settings entry={entry} metadata={metadata} config={config} />
@@ -167,13 +177,6 @@ function stateOf({ destroyed, isLive, number }: Row, current: number): ReactNode
   return number === current ? <Badge tone="good">current</Badge> : <Badge>kept</Badge>;
 }
 
-async function valuesOf(entry: Entry, rules: Rules, version: number): Promise<JsonObject> {
-  const snapshot = await readSecret(entry, rules, version);
-  if (snapshot.state === "unreadable" && snapshot.refusal) throw snapshot.refusal;
-  if (snapshot.state !== "present") throw new Error(`Version ${version} is ${snapshot.state}.`);
-  return snapshot.data;
-}
-
 interface ComparisonProps {
   readonly entry: Entry;
   readonly versions: readonly [number, number];
@@ -183,7 +186,7 @@ interface ComparisonProps {
 function Comparison({ entry, versions: [from, to], onClose }: ComparisonProps): ReactNode {
   const rules = useRules();
   const query = useLoad(["comparison", entry.path, from, to], async () =>
-    changesOf(await valuesOf(entry, rules, from), await valuesOf(entry, rules, to)),
+    changesOf(await readValues(entry, rules, from), await readValues(entry, rules, to)),
   );
   return (
     <Dialog title={`From version ${from} to ${to}`} onClose={onClose}>

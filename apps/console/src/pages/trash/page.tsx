@@ -3,6 +3,7 @@ import { readPath } from "@strongroom/runtime/typed-path";
 import { listTrash, purge, restore, type TrashEntry } from "@strongroom/workflows/trash";
 import { Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
+import { OutdatedError } from "../../api/outdated.ts";
 import { useLoad } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
 import { effectLines, restoreWaiting, resultLines } from "../../api/trash.ts";
@@ -83,13 +84,22 @@ function RestoreDialog({ entry, onResult, onClose }: EntryProps & { readonly onC
   const { id, path, kind } = entry;
   const [to, setTo] = useState("");
   const isMovable = useRules().may(`sys/trash/restore/${path}`, "sudo") && /^sys\/(?:mounts|auth)\//.test(path);
-  const plan = useLoad(["restore-plan", id, to], () => restore(api, entry, { plans: true, to }), { keepsLast: true });
+  const readPlan = () => restore(api, entry, { plans: true, to });
+  const plan = useLoad(["restore-plan", id, to], readPlan, { keepsLast: true });
+  const run = async (): Promise<void> => {
+    if (plan.data !== undefined && effectLines(await readPlan()).join() !== effectLines(plan.data).join())
+      throw new OutdatedError(
+        () => "Nothing was restored: the effects have changed meanwhile. Below are the new ones.",
+      );
+    onResult(resultLines(await restoreWaiting(entry, to)));
+  };
   return (
     <ActionDialog
       verb="Restore"
       title={`Restore ${path}?`}
       command={["trash", "restore", `-id=${id}`, ...(to === "" ? [] : [`-to=${to}`]), path]}
-      run={async () => onResult(resultLines(await restoreWaiting(entry, to)))}
+      isReady={!plan.isPlaceholderData}
+      run={run}
       onClose={onClose}
     >
       <Loaded query={plan}>
