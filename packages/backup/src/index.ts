@@ -35,7 +35,7 @@ export {
   readArchive,
   type Timeline,
 } from "./timelines/archive.ts";
-export { wallTimeOf } from "./timelines/clock-history.ts";
+export { notableLeadOf, wallTimeOf } from "./timelines/clock-history.ts";
 export { MARK_EVERY_MS, type Mark, markFolder } from "./timelines/mark.ts";
 export { damagedBackupAdvice, type Moment, resolveMoment } from "./timelines/moment.ts";
 export { MomentRefusedError } from "./timelines/moment-refused.ts";

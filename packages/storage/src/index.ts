@@ -4,6 +4,7 @@
  */
 export type { ApplyContext, ApplyResult, RevisionReader } from "./apply.ts";
 export { applyCommand } from "./apply.ts";
+export { CLOCK_LEAD_KEY, decodeClockLead, encodeClockLead } from "./clock-lead-row.ts";
 export {
   CLUSTER_VERSION_KEY,
   clusterVersionOf,

@@ -9,6 +9,7 @@ import {
   findArchiveEnd,
   findBranch,
   LogShipper,
+  notableLeadOf,
   ReadBack,
   type ReadBackFinding,
   type ReadBackProgress,
@@ -22,8 +23,11 @@ import type { TestNode } from "@strongroom/cluster/testing";
 import type { Entry } from "@strongroom/raft";
 import { fromHex, fromUtf8, present, StrongroomError, toHex, toUuid, utf8 } from "@strongroom/runtime";
 import {
+  CLOCK_LEAD_KEY,
   CLUSTER_KEY,
+  decodeClockLead,
   decodeTimeline,
+  encodeClockLead,
   encodeTimeline,
   KEY_KIND,
   LeadershipLostError,
@@ -199,6 +203,9 @@ export class Leader {
       return this.#diverge(record, await findBranch(parts, place, signal));
     await this.#change(owner, (now) => ({ start: now.start ?? { ...applied, chain: toHex(applied.chain) } }));
     const coveredIndex = this.#schedule().start?.index;
+    const leadMs = notableLeadOf(parts.clock());
+    if (leadMs !== decodeClockLead(this.#get(CLOCK_LEAD_KEY)))
+      await this.#put(CLOCK_LEAD_KEY, () => encodeClockLead(leadMs));
     await recordTimeline(store, { record, owner }, parts.log, signal);
     const file = backupFileName({ filePrefix: "scene", timeMs: startMs, owner });
     this.#pendingFile = file;

@@ -23,12 +23,12 @@ const { keys } = new TestCluster();
 /** A scene's seal record is only a text, so it has no barrier's id. */
 export const READER: ArchiveReader = {
   async peek(backup) {
-    const { header, timelineRow } = await peekSnapshot(backup);
+    const { header, timelineRow, leadMs } = await peekSnapshot(backup);
     const { metadata, chain, logTimeMs } = header;
     const [clusterId, barrierId] = [toUuid(header.clusterId), BARRIER_ID];
     const row = decodeTimeline(timelineRow, clusterId);
     const position = { index: metadata.index, chain, logTimeMs };
-    return { position, clusterId, barrierId, timeline: row && { ...row, barrierId } };
+    return { position, leadMs, clusterId, barrierId, timeline: row && { ...row, barrierId } };
   },
 };
 

@@ -9,12 +9,12 @@ import { decodeTimeline } from "@strongroom/storage";
 export const OFFLINE_READER: ArchiveReader = { peek: peekBackup };
 
 async function peekBackup(backup: AsyncIterable<Uint8Array>): Promise<BackupHeader> {
-  const { header, sealRecord, timelineRow } = await peekSnapshot(backup);
+  const { header, sealRecord, timelineRow, leadMs } = await peekSnapshot(backup);
   if (sealRecord === undefined)
     throw new SnapshotRefusedError("The snapshot is of a cluster that was never initialised.");
   const { metadata, chain, logTimeMs } = header;
   const [clusterId, barrierId] = [toUuid(header.clusterId), toHex(decodeSealRecord(sealRecord).barrierId)];
   const row = decodeTimeline(timelineRow, clusterId);
   const position = { index: metadata.index, chain, logTimeMs };
-  return { position, clusterId, barrierId, timeline: row && { ...row, barrierId } };
+  return { position, leadMs, clusterId, barrierId, timeline: row && { ...row, barrierId } };
 }

@@ -13,6 +13,8 @@ import { type OwnedRecord, parseRecordName, readRecord, type TimelineRecord } fr
 /** What the beginning of a backup says about it. */
 export interface BackupHeader {
   readonly position: LogPosition;
+  /** How far the log time was ahead of the clocks on the wall. */
+  readonly leadMs?: number;
   readonly clusterId: string;
   readonly barrierId: string;
   /** Undefined if the state has no row of its timeline, whose id is then the cluster's. */

@@ -63,7 +63,7 @@ export function withFirstReading(
   raw: ClockReading,
 ): ClockHistory {
   if (earlier === undefined) {
-    if (leadOf(raw) <= TOLERANCE_MS) return { spans: [], last: rightAt(raw.logMs) };
+    if (notableLeadOf(raw) === 0) return { spans: [], last: rightAt(raw.logMs) };
     // The clocks were set back before any shipper watched them.
     return { spans: [{ kind: "unknown", from: rightAt(0), to: raw }], last: raw };
   }
@@ -78,6 +78,11 @@ export function withFirstReading(
   if (!isEven) return added(history, { kind: "unknown", from, to });
   // The log time stands still while a node is down. The next readings get a span of their own, which that does not bend.
   return added(added(history, { kind: "shown", from, to }), { kind: "shown", from: to, to });
+}
+
+/** How far the log time is ahead at a reading. A lead that clocks may have while they agree counts as none. */
+export function notableLeadOf(reading: ClockReading): number {
+  return leadOf(reading) > TOLERANCE_MS ? leadOf(reading) : 0;
 }
 
 /** The time on the wall at a log time. Where the clocks were set, it is the nearest one on the given side. */

@@ -7,7 +7,7 @@ import { isSamePosition, type LogPosition } from "../log/log-position.ts";
 import { listSegments, segmentFolder } from "../log/segment-name.ts";
 import type { StoredBackup } from "../store/backup-name.ts";
 import type { BackupStore } from "../store/backup-store.ts";
-import { type Archive, lineOf, type Series, type Timeline } from "./archive.ts";
+import { type Archive, type BackupHeader, lineOf, type Series, type Timeline } from "./archive.ts";
 import { type ClockHistory, logTimeOf, RIGHT_CLOCKS, wallTimeOf } from "./clock-history.ts";
 import { isoTime, MomentRefusedError } from "./moment-refused.ts";
 import { FileDamagedError } from "./signed-file.ts";
@@ -89,17 +89,17 @@ export async function resolveMoment(archive: Archive, request: MomentRequest, si
   return { ...choice, ...files, store: archive.store };
 }
 
-/** Reads a backup's position. Returns undefined if its state is of another timeline than its name says. */
-export async function positionOfBackup(
+/** Reads a backup's beginning. Returns undefined if its state is of another timeline than its name says. */
+export async function headerOfBackup(
   { store, reader }: Archive,
   { timeline, name }: { readonly timeline: Timeline; readonly name: string },
   signal: AbortSignal,
-): Promise<LogPosition | undefined> {
+): Promise<BackupHeader | undefined> {
   const header = await reader.peek(store.read(name, signal)).catch((cause: unknown) => {
     if (!(cause instanceof StrongroomError) || cause.code !== "snapshot_damaged") throw cause;
     throw new FileDamagedError(`${cause.message} ${damagedBackupAdvice(store, name)}`, { cause });
   });
-  return (header.timeline?.id ?? header.clusterId) === timeline.id ? header.position : undefined;
+  return (header.timeline?.id ?? header.clusterId) === timeline.id ? header : undefined;
 }
 
 /** The operator has named only a folder, and so needs the file and the remedy. */
@@ -119,7 +119,9 @@ async function newestOf(search: Search, timeline: Timeline): Promise<Files> {
   if (start === undefined) throw noBackup(search.archive, timeline);
   const clock = clockOf(timeline);
   const reach = await longestReach(search, timeline, { start: start.position, limitMs: Number.POSITIVE_INFINITY });
-  const atMs = wallTimeOf(clock, reach.completeMs);
+  // Marks know only the clocks up to their own time, and a schedule without a log has none.
+  const isUnwatched = start.position.logTimeMs > clock.last.logMs;
+  const atMs = isUnwatched && start.leadMs ? reach.completeMs - start.leadMs : wallTimeOf(clock, reach.completeMs);
   if (reach.hasGap || reach.index < (timeline.mark?.position.index ?? 0)) throw gapAfter(timeline, atMs);
   const { log, completeMs, isClosed } = reach;
   return { backup: start.name, log, atMs, logTimeMs: completeMs, clock, isNewest: true, isClosed };
@@ -149,8 +151,8 @@ async function along(search: Search, chosen: Timeline, untilMs: number): Promise
   }
   if (earliest === undefined) throw noBackup(search.archive, chosen);
   const { timeline, backup } = earliest;
-  const position = await positionOfBackup(search.archive, { timeline, name: backup.name }, search.signal);
-  const firstMs = wallTimeOf(clockOf(timeline), position?.logTimeMs ?? backup.timeMs, "after");
+  const header = await headerOfBackup(search.archive, { timeline, name: backup.name }, search.signal);
+  const firstMs = wallTimeOf(clockOf(timeline), header?.position.logTimeMs ?? backup.timeMs, "after");
   const message = `The timeline ${chosen.id} has no backup from before that time. Its earliest moment is ${isoTime(firstMs)}.`;
   throw new MomentRefusedError("too early", message);
 }
@@ -172,14 +174,16 @@ async function backupBefore(
   { archive, request, signal }: Search,
   timeline: Timeline,
   limit: Branch,
-): Promise<{ readonly name: string; readonly position: LogPosition } | undefined> {
+): Promise<(BackupHeader & { readonly name: string }) | undefined> {
   for (const { name, timeMs } of timeline.backups) {
     if (timeMs > limit.logTimeMs + NAME_SLACK_MS || name !== (request.from ?? name)) continue;
-    const position = await positionOfBackup(archive, { timeline, name }, signal).catch((error: unknown) => {
+    const header = await headerOfBackup(archive, { timeline, name }, signal).catch((error: unknown) => {
       // A backup that is named after the moment is only a shortcut, so its damage must not cost the moment.
       if (timeMs <= limit.logTimeMs || !(error instanceof StrongroomError) || signal.aborted) throw error;
     });
-    if (position && position.logTimeMs <= limit.logTimeMs && position.index <= limit.index) return { name, position };
+    if (header === undefined) continue;
+    const { logTimeMs, index } = header.position;
+    if (logTimeMs <= limit.logTimeMs && index <= limit.index) return { ...header, name };
   }
   return undefined;
 }

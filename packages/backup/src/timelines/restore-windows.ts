@@ -4,7 +4,7 @@ import { listRuns, type RestoreWindow, type SegmentRun } from "../log/restore-wi
 import { segmentFolder } from "../log/segment-name.ts";
 import { type Archive, lineOf, type Timeline } from "./archive.ts";
 import { type ClockHistory, wallSpansOf } from "./clock-history.ts";
-import { clockOf, NAME_SLACK_MS, positionOfBackup } from "./moment.ts";
+import { clockOf, headerOfBackup, NAME_SLACK_MS } from "./moment.ts";
 
 /** Its times are on the wall. */
 export interface TimelineWindow extends RestoreWindow {
@@ -62,9 +62,10 @@ async function firstBackupOf(
 ): Promise<{ readonly name: string; readonly logTimeMs: number } | undefined> {
   for (const { name, timeMs } of timeline.backups.toReversed()) {
     if (timeMs < run.fromMs - NAME_SLACK_MS) continue;
-    const position = await positionOfBackup(archive, { timeline, name }, signal).catch((error: unknown) => {
+    const header = await headerOfBackup(archive, { timeline, name }, signal).catch((error: unknown) => {
       if (!(error instanceof StrongroomError) || signal.aborted) throw error;
     });
+    const position = header?.position;
     if (position === undefined || position.index < run.firstIndex - 1) continue;
     return position.index <= run.lastIndex ? { name, logTimeMs: position.logTimeMs } : undefined;
   }

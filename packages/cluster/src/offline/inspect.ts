@@ -1,6 +1,13 @@
 /** Reads a snapshot's description and verifies everything that needs no keys. Writes nothing. */
 import { equalBytes } from "@strongroom/runtime";
-import { compareKeys, decodeRow, SEAL_RECORD_KEY, TIMELINE_KEY } from "@strongroom/storage";
+import {
+  CLOCK_LEAD_KEY,
+  compareKeys,
+  decodeClockLead,
+  decodeRow,
+  SEAL_RECORD_KEY,
+  TIMELINE_KEY,
+} from "@strongroom/storage";
 import { SnapshotParser, type SnapshotRow } from "../snapshot/parser.ts";
 import type { SnapshotHeader } from "../snapshot/types.ts";
 import { stateOf } from "../snapshot/unarchive.ts";
@@ -14,6 +21,12 @@ export interface InspectedSnapshot {
   readonly sealRecord?: Uint8Array;
   /** The name of the node that made the snapshot. */
   readonly name?: string;
+}
+
+interface PeekedSnapshot extends Pick<InspectedSnapshot, "header" | "sealRecord"> {
+  readonly timelineRow?: Uint8Array;
+  /** How far the log time was ahead of the clocks when the last backup of a schedule began. */
+  readonly leadMs: number;
 }
 
 /**
@@ -43,16 +56,15 @@ export async function inspectSnapshot(
  * Reads only the beginning of a snapshot, which says where it comes from, and verifies nothing after it. Throws like
  * `inspectSnapshot`.
  */
-export async function peekSnapshot(
-  stream: AsyncIterable<Uint8Array>,
-): Promise<Pick<InspectedSnapshot, "header" | "sealRecord"> & { readonly timelineRow?: Uint8Array }> {
+export async function peekSnapshot(stream: AsyncIterable<Uint8Array>): Promise<PeekedSnapshot> {
   const parser = new SnapshotParser();
-  const found: { sealRecord?: Uint8Array; timelineRow?: Uint8Array } = {};
+  const found: { sealRecord?: Uint8Array; timelineRow?: Uint8Array; leadMs: number } = { leadMs: 0 };
   for await (const bytes of stateOf(stream)) {
     for (const { key, value } of parser.push(bytes)) {
       if (equalBytes(key, SEAL_RECORD_KEY)) found.sealRecord = decodeRow(value).value;
       if (equalBytes(key, TIMELINE_KEY)) found.timelineRow = decodeRow(value).value;
-      if (parser.header && compareKeys(key, TIMELINE_KEY) >= 0) return { header: parser.header, ...found };
+      if (equalBytes(key, CLOCK_LEAD_KEY)) found.leadMs = decodeClockLead(decodeRow(value).value);
+      if (parser.header && compareKeys(key, CLOCK_LEAD_KEY) >= 0) return { header: parser.header, ...found };
     }
   }
   return { ...parser.finish(), ...found };

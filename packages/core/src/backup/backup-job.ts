@@ -9,13 +9,14 @@ import {
   backupFileName,
   type LogPosition,
   listBackups,
+  notableLeadOf,
   parseBackupName,
   recordTimeline,
   removeOldBackups,
   type TimelineRecord,
 } from "@strongroom/backup";
 import { asError, type Entropy, type RuntimeParts } from "@strongroom/runtime";
-import { UNPACED } from "@strongroom/storage";
+import { CLOCK_LEAD_KEY, decodeClockLead, encodeClockLead, UNPACED } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
@@ -170,11 +171,20 @@ class BackupRun {
       this.#startIndex = archive?.start?.index;
       return { running: this.#run, archive: archive ?? now.archive };
     });
+    await this.#noteClocks();
     await this.#files.removeUnfinished((file) => this.#isOurs(file), signal).catch(warn);
     // The operator may have lowered `retain` to make room, and a folder has no room for the extra backup of an upgrade.
     const needsRoom = schedule.errors > 0 || (schedule.retain === 1 && schedule.destination.type === "local");
     if (needsRoom && schedule.verified !== undefined) await this.#removeOld(schedule.verified.startMs);
     await recordTimeline(this.#files, { record, owner }, this.#parts.backups.log, signal);
+  }
+
+  /** A backup has only its log time, so a restore needs this row to say when it was made. */
+  async #noteClocks(): Promise<void> {
+    const { store } = this.#options;
+    const leadMs = notableLeadOf({ logMs: Math.floor(store.nowMs()), wallMs: Math.floor(store.presentMs()) });
+    const notedMs = await store.read((tx) => decodeClockLead(tx.get(CLOCK_LEAD_KEY)?.value));
+    if (leadMs !== notedMs) await store.write((tx) => tx.put(CLOCK_LEAD_KEY, 0, encodeClockLead(leadMs)));
   }
 
   /** The archive that this backup will be a part of. The leader ships from its start on, while the snapshot is written. */

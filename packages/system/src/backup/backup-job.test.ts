@@ -1,7 +1,7 @@
 /** A run of a schedule that keeps one backup, so that each success removes the file before it. */
 import { appendFileSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
-
+import { CLOCK_LEAD_KEY, decodeClockLead, runTransaction } from "@strongroom/storage";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type BackupScene, backupScene } from "../testing/scenes/backups.ts";
 
@@ -49,6 +49,21 @@ describe("a scheduled backup", () => {
     await take();
     await scene.later(lastError).toContain("the store returns another file");
     expect([scene.files()[0], await scene.newest()]).toEqual([first, first]);
+  });
+
+  it("says how far the log time was ahead of the clocks, and no longer once they have caught up", async () => {
+    const { store } = scene.members.world.leader.dependencies;
+    const leadOfNext = async () => {
+      const before = await scene.newest();
+      await take();
+      await scene.later(scene.newest).not.toBe(before);
+      const wait = { mode: "read", deadlineMs: Number.POSITIVE_INFINITY } as const;
+      return (await runTransaction(store, (tx) => decodeClockLead(tx.get(CLOCK_LEAD_KEY)?.value), wait)).result;
+    };
+    using present = vi.spyOn(store, "presentMs").mockImplementation(() => store.logTimeMs() - 600_000);
+    expect(await leadOfNext()).toBe(600_000);
+    present.mockRestore();
+    expect(await leadOfNext()).toBe(0);
   });
 
   it("has the same age and due time on both members, also after they restart", async () => {
