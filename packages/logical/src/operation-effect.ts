@@ -109,6 +109,8 @@ export interface OperationEffect<S extends FieldSchemas = FieldSchemas, Context 
    * and a `not-found` reach the client. Neither may call another system.
    */
   readonly rehearses?: true;
+  /** A rotation that a test copy may run, since it reaches another system only through a webhook, which a copy never calls. */
+  readonly isLocal?: true;
   /** The reason why the operation changes a row of routes whose gates it does not share, such as an index. */
   readonly sharesRows?: string;
   /** The reason why an operation of the class `access` or `credential` names no object, in its path or by its effect. */

@@ -15,7 +15,7 @@ import { PATH_FIELD, secretKey } from "./secret-key.ts";
 
 export const pathRotate: PathDefinition = definePath({
   pattern: "rotate/*path",
-  effect: { class: "rotation", also: "data/*path", asksPolicies: true },
+  effect: { class: "rotation", also: "data/*path", asksPolicies: true, isLocal: true },
   fields: { path: PATH_FIELD },
   comparison: {
     action: (given) => ({ verb: "Rotate", name: given.get("path") ?? "" }),

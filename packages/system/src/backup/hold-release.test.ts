@@ -58,6 +58,14 @@ describe("a test copy", () => {
     expect(JSON.stringify(await world.read("sys/conditions"))).not.toMatch(/restore_|backup_unscheduled/);
   });
 
+  it.each(["rotation", "root-rotation"])("refuses a client's request for a %s", async (kind) => {
+    await hold();
+    await world.write(`db/${kind}`);
+    await world.write(`${HOLD}/copy`);
+    await expect(world.write(`db/${kind}`)).rejects.toThrow("this is a test copy");
+    expect(outside.rotations).toEqual([kind]);
+  });
+
   it("never becomes a successor, not even when it is restored", async () => {
     await hold();
     await world.write(`${HOLD}/copy`);

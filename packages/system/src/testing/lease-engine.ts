@@ -9,6 +9,7 @@ import {
   definePath,
   type HeldLease,
   type JobKind,
+  type PathDefinition,
   type RevokeContext,
   type RowReader,
   refused,
@@ -115,7 +116,7 @@ export function leaseEngine(world: OutsideWorld): BackendFactory {
       defineBackend({
         type: "lease-test",
         help: "Credentials with leases.",
-        paths: [role, creds, rotationPath],
+        paths: [role, creds, rotationPath, rotatePath(world, "rotation"), rotatePath(world, "root-rotation")],
         jobs: [rotationJobs(world)],
         importedLeases: { add: (_context, { data }) => ({ credential: data.required("credential") }) },
         ...(options.get("effect") === "none"
@@ -165,6 +166,20 @@ const rotationPath = definePath({
   synopsis: "Rotations.",
   description: "Each has a job.",
 });
+
+function rotatePath(world: OutsideWorld, kind: "rotation" | "root-rotation"): PathDefinition {
+  const run = () => {
+    world.rotations.push(kind);
+    return Promise.resolve({ kind: "empty" } as const);
+  };
+  return definePath({
+    pattern: kind,
+    effect: kind,
+    fields: {},
+    operations: { update: { summary: "Rotate now.", handler: () => ({ kind: "effect", run }) } },
+    synopsis: "A rotation at a client's request.",
+  });
+}
 
 function rotationJobs(world: OutsideWorld): JobKind {
   const read = (storage: RowReader, name: string): Rotation | undefined => {
