@@ -24,8 +24,8 @@ export default defineConfig({
       "--no-memory-reducer",
       "--external-memory-accounted-in-global-limit",
     ],
-    // By default vitest leaves a core idle, which is half of a small machine. Tests with services mostly wait.
-    maxWorkers: suite === "services" ? Math.max(3, cores) : Math.max(2, cores - 1),
+    // By default vitest leaves a core idle, which is half of a small machine. Tests with real nodes often wait.
+    maxWorkers: Math.max(3, suite === "services" ? cores : cores - 1),
     sequence: { sequencer: FileOrder },
     ...filesOf(suite),
     setupFiles: ["./test/tools/vitest/before-each-file.ts"],
