@@ -2,24 +2,28 @@
 import type { Origin } from "./origin.ts";
 import type { RequestContext } from "./request.ts";
 
-/** The hooks check no right. */
+export interface ApplicationLogin {
+  /** One of the method's `kinds`. */
+  readonly kind: string;
+  /** The clients that may log in, in the notation of the kind. Empty for a kind with credentials. */
+  readonly subject: string;
+}
+
+type Storage = RequestContext["storage"];
+type Context = Pick<RequestContext, "storage" | "nowMs" | "entropy">;
+
+/** The hooks check no right. A role is at `role/NAME`. Those that take a subject throw `LogicalError` if it is not valid. */
 export interface ApplicationLoginHooks {
-  /**
-   * Creates a new role whose tokens have only `policy`, with one credential. Returns the fields of its login. A `ttlSeconds` of 0
-   * gives it no end.
-   */
-  add(
-    context: Pick<RequestContext, "storage" | "nowMs" | "entropy">,
-    wish: {
-      readonly application: string;
-      readonly policy: string;
-      readonly ttlSeconds: number;
-      readonly origin: Origin;
-    },
+  readonly kinds: readonly string[];
+  /** Creates a role whose tokens have only `policy`, and an entity that no other role leads to. */
+  add(context: Context, name: string, login: ApplicationLogin & { readonly policy: string }): void;
+  remove(storage: Storage, name: string): void;
+  /** Answers whether a role is for this subject. Absent if a credential admits a login. */
+  admits?(storage: Storage, name: string, login: ApplicationLogin): boolean;
+  /** Gives a role a further credential, and returns the fields of its login. With `ttlSeconds` 0, only the role limits it. */
+  issue?(
+    context: Context,
+    name: string,
+    wish: { readonly ttlSeconds: number; readonly origin: Origin },
   ): Readonly<Record<string, string>>;
-  /** Deletes the roles that `add` has created, unless they have other policies by now. */
-  remove(
-    storage: RequestContext["storage"],
-    which: { readonly application: string; readonly policy: string },
-  ): Promise<void>;
 }

@@ -32,7 +32,7 @@ export type { LogicalErrorCode, LogicalErrorOptions } from "@strongroom/runtime"
 export { formatDuration, LOGICAL_ERROR_STATUS, LogicalError, parseDuration, parseInteger } from "@strongroom/runtime";
 export type { Pacer } from "@strongroom/storage";
 export type { AffectedSecret, SecretAction, SecretState } from "./affected-secret.ts";
-export type { ApplicationLoginHooks } from "./application-logins.ts";
+export type { ApplicationLogin, ApplicationLoginHooks } from "./application-logins.ts";
 export type {
   AliasCase,
   Backend,

@@ -15,7 +15,14 @@ export const PREVIOUS_RELEASE = { name: "0.7.0", clusterVersion: 12 } as const;
  * The cluster version that each feature of this release waits for. Every check of the version names
  * an entry. An entry goes, with its checks, once the previous release has reached its version.
  */
-export const VERSION_OF = { pathPatterns: 13, promotions: 13, testCopy: 13, timelines: 13, trash: 13 } as const;
+export const VERSION_OF = {
+  ownAliases: 13,
+  pathPatterns: 13,
+  promotions: 13,
+  testCopy: 13,
+  timelines: 13,
+  trash: 13,
+} as const;
 
 /** The version of data without the row. */
 const FIRST_VERSION = 1;

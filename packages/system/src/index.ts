@@ -13,6 +13,7 @@ import { membershipJobs } from "./identity/membership-end.ts";
 import { MigrationRunner } from "./migrations/runner.ts";
 import { MIGRATIONS, requireAliasSpellings } from "./migrations/steps.ts";
 import { expiringPolicySource, policyEndJobs } from "./policies/policy-ends.ts";
+import { removeApplicationRoles } from "./shares/application-roles.ts";
 import { systemBackends } from "./system-backend.ts";
 import { purgeJobs } from "./trash/trash-purge.ts";
 
@@ -23,7 +24,7 @@ export const ENDPOINTS: Endpoints = {
     ...REQUEST_JOBS,
     noticeJobs(services),
     membershipJobs(services),
-    policyEndJobs(services),
+    policyEndJobs(services, (tx, name) => removeApplicationRoles({ services: services(), tx }, name)),
     purgeJobs(services, systems),
   ],
   background: (services) => [

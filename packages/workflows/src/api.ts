@@ -17,9 +17,6 @@ export interface Reply<Data = unknown> {
 export interface Api {
   /** Returns undefined for the status 404. Throws an error with a `status` for any other refusal. */
   send(call: Call): Promise<Reply | undefined>;
-  /** Returns a random text of letters and digits. */
-  randomId(): string;
-  nowMs(): number;
 }
 
 /** The wish cannot be fulfilled. The message says why, and what to do. */

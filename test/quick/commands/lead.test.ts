@@ -1,4 +1,5 @@
 /** A team lead works with only the policy of the guide. */
+import { generateKeyPairSync, sign } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { Site } from "./site.ts";
@@ -59,10 +60,21 @@ describe.each(["token", "approle"])("a lead's application with the method %s", (
     await site.write("identity/group/name/on-call", { policies: ["lead"] });
     const max = await site.person("max");
     await site.run("group add -for=1h on-call max");
-    await expect(connect("approle", "", max.token)).rejects.toThrow("can only make a token");
-    const timed = await connect("token", "", max.token);
+    const timed = await connect(method, "", max.token);
     expect(await reads(timed)).toEqual([true, false]);
     await site.run("group remove on-call max");
+    expect([(await reads(timed))[0], (await reads(lasting))[0]]).toEqual([false, true]);
+  });
+
+  it.each(["before", "after"])("ends when the lead's expiring policy is deleted, %s a lasting one", async (order) => {
+    const { site, reads, connect } = await open();
+    await site.write("sys/policies/acl/incident", { policy: LEAD, ttl: "4h" });
+    const max = await site.person("max", ["incident"]);
+    const earlier = order === "after" ? await connect(method) : undefined;
+    const timed = await connect(method, "", max.token);
+    const lasting = earlier ?? (await connect(method));
+    expect(await reads(timed)).toEqual([true, false]);
+    await site.run("policy delete incident");
     expect([(await reads(timed))[0], (await reads(lasting))[0]]).toEqual([false, true]);
   });
 
@@ -104,6 +116,79 @@ describe.each(["token", "approle"])("a lead's application with the method %s", (
   });
 });
 
+describe("a lead's pipeline", () => {
+  const REPOSITORY = { repository_id: "4711", ref: "refs/heads/main", event_name: "push" };
+  const PROJECT = { project_id: "4711", ref_type: "branch", ref_protected: "true" };
+
+  async function withProvider(method: string) {
+    const opened = await open();
+    const { site, asLead } = opened;
+    const { publicKey, privateKey } = generateKeyPairSync("ed25519");
+    await site.write(`sys/auth/${method}`, { type: "jwt" });
+    const pem = publicKey.export({ type: "spki", format: "pem" });
+    await site.write(`auth/${method}/config`, { jwt_validation_pubkeys: [pem], jwt_supported_algs: ["EdDSA"] });
+    const logIn = async (role: string, claims: object) => {
+      const iat = Math.floor(site.time.wallMs() / 1000);
+      const parts = [{ alg: "EdDSA" }, { ...claims, aud: "strongroom", iat, exp: iat + 600 }];
+      const text = parts.map((each) => Buffer.from(JSON.stringify(each)).toString("base64url")).join(".");
+      const jwt = `${text}.${sign(null, Buffer.from(text), privateKey).toString("base64url")}`;
+      return (await site.run(`write -field=token auth/${method}/login role=${role} jwt=${jwt}`)).out.trim();
+    };
+    const admit = async (subject: string) => {
+      const line = `kv share -field=command -app=${method} -subject=${subject} secret/shop web viewer`;
+      return /-login=role=(\S+)/.exec((await site.run(asLead(line))).out)?.[1] ?? "";
+    };
+    return { ...opened, logIn, admit };
+  }
+
+  it.each([
+    ["github", REPOSITORY, { ref: "refs/heads/other" }],
+    ["gitlab", PROJECT, { ref_protected: "false" }],
+  ])(
+    "of %s logs in as its subject, and reads only the folder until the lead takes it back",
+    async (method, claims, other) => {
+      const { site, asLead, reads, logIn, admit } = await withProvider(method);
+      const role = await admit("4711");
+      expect([role, await admit("4711"), await admit("*")]).toEqual([expect.stringMatching(/^web\.\w{16}$/), role, ""]);
+      const token = await logIn(role, claims);
+      expect([await reads(token), await logIn(role, { ...claims, ...other })]).toEqual([[true, false], ""]);
+      expect((await site.run(asLead("kv unshare secret/shop web"))).code).toBe(0);
+      expect([await reads(token), await logIn(role, claims)]).toEqual([[false, false], ""]);
+    },
+  );
+
+  it("takes neither the role nor the entity that an administrator has for the same repository", async () => {
+    const { site, asLead, reads, logIn, admit } = await withProvider("github");
+    const settings = { role_type: "jwt", user_claim: "repository_id", bound_audiences: "strongroom" };
+    await site.write("auth/github/role/web", { ...settings, bound_claims: REPOSITORY });
+    const [before, own] = [await site.run("read auth/github/role/web"), await logIn("web", REPOSITORY)];
+    const { out: entityId } = await site.run({ line: "read -field=entity_id auth/token/lookup-self", token: own });
+    await site.run(`kv share secret/pay ${entityId.trim()} viewer`);
+    const role = await admit("4711@mine");
+    await site.write(`auth/github/role/${role}`, { token_ttl: "5m" });
+    const token = await logIn(role, { ...REPOSITORY, ref: "refs/heads/mine" });
+    expect([await reads(token), await reads(own)].flat()).toEqual([true, false, false, true]);
+    await site.run(asLead("kv unshare secret/shop web"));
+    expect(await site.run("read auth/github/role/web")).toEqual(before);
+  });
+
+  it("in Kubernetes gets a role for one service account", async () => {
+    const { site, asLead } = await open();
+    await site.write("sys/auth/kubernetes", { type: "kubernetes" });
+    const admit = (subject: string) => asLead(`write -field=role ${WEB} credential=kubernetes subject=${subject}`);
+    expect((await site.run(admit("shop/*"))).err).toContain("needs a subject");
+    const { out: role } = await site.run(admit("shop/web"));
+    expect(await site.json(`read -format=json auth/kubernetes/role/${role.trim()}`)).toMatchObject({
+      data: {
+        bound_service_account_namespaces: ["shop"],
+        bound_service_account_names: ["web"],
+        token_policies: [expect.stringMatching(/^share\/web-viewer-/)],
+        token_no_default_policy: true,
+      },
+    });
+  });
+});
+
 describe("a lead's commands", () => {
   it("exit with 0 when they have worked, and say what they have not checked", async () => {
     const { site, asLead } = await open();
@@ -111,7 +196,6 @@ describe("a lead's commands", () => {
     const lines = [
       "kv share secret/shop ann editor",
       "kv share -plan -app=approle secret/shop web viewer",
-      "kv share -app=github -subject=4711 secret/shop ci viewer",
       "kv protect secret/shop/prod",
       "kv share secret/shop",
       "kv unprotect secret/shop/prod",
@@ -123,11 +207,8 @@ describe("a lead's commands", () => {
       Success! Shared secret/shop/ with ann as editor.
       $ kv share -plan -app=approle secret/shop web viewer
       Add the application web as viewer of secret/shop/
-      Create a role for web in auth/approle/
+      Give web a role in auth/approle/
       This is the plan. Nothing was changed.
-      $ kv share -app=github -subject=4711 secret/shop ci viewer
-      ! Only an administrator sets up this login. Choose a token or AppRole.
-      exit 1
       $ kv protect secret/shop/prod
       ! WARNING! Without a share or a policy for secret/shop/prod/, lea sees which keys change, but no values. To show them, add a share as viewer.
       ! WARNING! only a token with update and sudo on sys/policies/who-can sees the access that policies give

@@ -54,13 +54,11 @@ describe("kv share", () => {
       ),
     ).toMatchInlineSnapshot(`
       "$ kv share -app=token -plan secret/shop web viewer
-      Write a policy for web
       Add the application web as viewer of secret/shop/
       Create the token token-web
       This is the plan. Nothing was changed.
       $ kv share -app=token -for=1h secret/shop web viewer
       ! WARNING! The line leaves out subfolders. Add those that the program needs.
-      Write a policy for web
       Add the application web as viewer of secret/shop/
       Create the token token-web
       Success! Shared secret/shop/ with the application web as viewer for 1h.
@@ -219,7 +217,7 @@ describe("kv unshare", () => {
       exit 3
       $ kv unshare secret/shop web
       Revoke the tokens with the policy share/web-viewer-<id>
-      Delete the policy share/web-viewer-<id>
+      End the credentials of web
       Remove the application web as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with the application web.
       Ended: the present shares, policies and credentials of the application web do not reach secret/shop/.

@@ -109,7 +109,7 @@ describe("an application", () => {
     expect([await admit("batch/job"), await admit("shop/web"), await admit("batch/job")]).toEqual(
       ["web.2", "web", "web.2"].map((role) => expect.stringContaining(`-login=role=${role} `)),
     );
-    await expect(admit("test/web", { ttlSeconds: 60 })).rejects.toThrow("earlier credentials");
+    expect(await admit("test/web", { ttlSeconds: 60 })).toContain("-login=role=web.3 ");
     expect([
       await office.read("auth/kubernetes/role/web"),
       await office.read("auth/kubernetes/role/web.2"),
@@ -121,16 +121,22 @@ describe("an application", () => {
     expect(await office.names(office.cluster.node.rootToken, "auth/kubernetes/role/")).toEqual([]);
   });
 
-  it("with an end is listed with it, ends then, and takes no further subject", async () => {
+  it("with an end is listed with it, can be extended, and ends without its other subjects", async () => {
     const office = await withAnn();
     await office.write("sys/auth/github", { type: "jwt" });
-    const wish = { ...application("web", "github"), subject: "4711", ttlSeconds: 3600 };
-    for (const each of [wish, wish]) await shareWithApplication(office.api, each);
-    expect((await accessTo(office.api, SHOP)).shares).toMatchObject([{ end: expect.stringMatching(/Z$/) }]);
-    const further = { ...application("web", "github"), subject: "4711@next" };
-    await expect(shareWithApplication(office.api, further)).rejects.toThrow("a further subject would change");
+    const wish = { ...application("web", "github"), subject: "4711" };
+    const ends = async () => (await accessTo(office.api, SHOP)).shares.map(({ end }) => end);
+    const roles = () => office.names(office.cluster.node.rootToken, "auth/github/role/");
+    for (const ttlSeconds of [60, 7200, 60]) await shareWithApplication(office.api, { ...wish, ttlSeconds });
+    await shareWithApplication(office.api, { ...wish, subject: "4711@next" });
     office.cluster.time.advance(HOUR_MS);
-    expect((await accessTo(office.api, SHOP)).shares).toMatchObject([{ end: "over" }]);
+    expect([(await ends()).sort(), await roles()]).toEqual([
+      [expect.stringMatching(/Z$/), "never"],
+      ["web", "web.2"],
+    ]);
+    office.cluster.time.advance(HOUR_MS);
+    await office.cluster.runTasks("scheduler");
+    expect([await ends(), await roles()]).toEqual([["never"], ["web.2"]]);
   });
 
   it("gets a second folder and another role by its name, and keeps its token until the last share ends", async () => {

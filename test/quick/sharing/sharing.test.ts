@@ -405,19 +405,22 @@ describe("an application", () => {
     const { credential, command } = await shareWithApplication(office.api, application("web", "approle"));
     expect(command).toContain("-method=approle -login=role_id=");
     const timed = { ...application("web", "approle"), ttlSeconds: 3600 };
-    await expect(shareWithApplication(office.api, timed)).rejects.toThrow("earlier credentials");
+    const [further, short] = [
+      await shareWithApplication(office.api, application("web", "approle")),
+      await shareWithApplication(office.api, timed),
+    ];
+    expect([further, short].map((each) => each.credential.role_id === credential.role_id)).toEqual([true, false]);
     const logIn = () => office.write("auth/approle/login", credential);
     const token = (await logIn()).auth?.client_token ?? "";
     expect([await office.tries(token, "read", DB), await office.tries(token, "read", "secret/data/payroll")]).toEqual([
       "allowed",
       "denied",
     ]);
-    await expect(shareWithApplication(office.api, { ...application("web", "approle"), folder: PROD })).rejects.toThrow(
-      "gives other access",
-    );
+    await shareWithApplication(office.api, { ...application("web", "approle"), folder: PROD });
     await office.cluster.sweepDuring(unshare(office.api, viewer("web")));
     expect(await office.tries(token, "read", DB)).toBe("denied");
     await expect(logIn()).rejects.toThrow("invalid");
+    expect(await office.names(office.cluster.node.rootToken, "auth/approle/role/")).toEqual(["web.3"]);
   });
 
   it.each([
@@ -432,7 +435,7 @@ describe("an application", () => {
   ] as const)("gets a role for %s that admits only its subject", async (method, type, subject, settings) => {
     const office = await Office.open();
     const wish = { ...application("web", method), subject };
-    await expect(shareWithApplication(office.api, wish)).rejects.toThrow("Set up the login");
+    await expect(shareWithApplication(office.api, wish)).rejects.toThrow("must set it up");
     await office.write(`sys/auth/${method}`, { type });
     await expect(shareWithApplication(office.api, { ...wish, subject: "*" })).rejects.toThrow("needs a subject");
     expect(await office.objects()).toEqual([]);

@@ -1,6 +1,4 @@
 /** Sends the requests of `@strongroom/workflows` to the server. */
-import { toHex } from "@strongroom/runtime";
-import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import type { Api, Reply } from "@strongroom/workflows/shares";
 import type { ServerApi } from "./server-api.ts";
 
@@ -16,8 +14,6 @@ export function workflowApi(
   { holdsWrites }: { readonly holdsWrites?: true } = {},
 ): Api {
   return {
-    randomId: () => toHex(nodeEntropy.bytes(8)),
-    nowMs: () => nodeClock.wallMs(),
     async send({ operation, path: own, body, ...rest }) {
       // The token of a parent namespace looks itself up there.
       const path = own === "auth/token/lookup-self" ? own : below + own;

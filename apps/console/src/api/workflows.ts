@@ -3,9 +3,6 @@ import type { Api, Reply } from "@strongroom/workflows/shares";
 import { orMissing, request } from "./request.ts";
 
 export const api: Api = {
-  randomId: () =>
-    Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, "0")).join(""),
-  nowMs: Date.now,
   async send(call) {
     const reply = await orMissing(request<Reply | null>(call).then((body) => body ?? {}));
     return reply ?? undefined;

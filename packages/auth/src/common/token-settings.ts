@@ -32,6 +32,8 @@ export interface TokenSettings {
   readonly strictlyBindIp?: true;
   /** The custom metadata of an alias that a login creates. Absent: none. */
   readonly aliasCustomMetadata?: Readonly<Record<string, string>>;
+  /** The alias of all logins, in place of the client's. Only the server sets it, for an application, and each write keeps it. */
+  readonly ownAlias?: string;
   /** Settings that were last written by their older names, and are shown by both; absent: none. */
   readonly oldNames?: readonly OldName[];
 }
@@ -141,6 +143,7 @@ export function changedSettings(stored: TokenSettings | undefined, fields: Token
     noDefaultPolicy: fields.get("token_no_default_policy") ?? before.noDefaultPolicy,
     ...(Object.keys(aliasCustomMetadata).length === 0 ? undefined : { aliasCustomMetadata }),
     ...(strictlyBindIp ? { strictlyBindIp } : undefined),
+    ...(before.ownAlias === undefined ? undefined : { ownAlias: before.ownAlias }),
     ...(oldNames.length === 0 ? undefined : { oldNames }),
   };
   checkSettings(settings);
@@ -215,8 +218,8 @@ export function grantOf(
   settings: TokenSettings,
   who: Omit<TokenGrant, keyof TokenSettings | "tokenType" | "renewable">,
 ): TokenGrant {
-  const { type, strictlyBindIp: _bound, oldNames: _shown, ...rest } = settings;
-  return { ...rest, ...who, tokenType: type, renewable: true };
+  const { type, strictlyBindIp: _bound, oldNames: _shown, ownAlias = who.aliasName, ...rest } = settings;
+  return { ...rest, ...who, aliasName: ownAlias, tokenType: type, renewable: true };
 }
 
 /**

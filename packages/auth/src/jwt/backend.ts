@@ -5,6 +5,7 @@ import { type Backend, type BackendFactory, defineBackend, type LoginRole } from
 import { movedRoleLogin, type RoleHooks, renewedBy, roleHooks } from "../common/login-roles.ts";
 import type { TokenSettings } from "../common/token-settings.ts";
 import { aliasCaseOf } from "./alias-case.ts";
+import { APPLICATION_LOGINS } from "./application-logins.ts";
 import { pathCelLogin } from "./cel/path-login.ts";
 import { CEL_ROLES, pathCelRole } from "./cel/path-role.ts";
 import { CONFIG, type JwtConfig } from "./config-row.ts";
@@ -66,6 +67,7 @@ function create({ type }: { readonly type: string }): Backend {
     ],
     initialize: createStateKey,
     ...ROLE_HOOKS,
+    applicationLogins: APPLICATION_LOGINS,
     importedLogin(_storage, { data }) {
       const role = data.text("role").toLowerCase();
       return movedRoleLogin("role/", role, () => ({ role }));

@@ -1,6 +1,7 @@
 /** The kubernetes auth method: pods log in with the tokens of their service accounts. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { roleHooks } from "../common/login-roles.ts";
+import { APPLICATION_LOGINS } from "./application-logins.ts";
 import { pathConfig } from "./path-config.ts";
 import { pathLogin, RENEWAL_HOOKS } from "./path-login.ts";
 import { pathRole, pathRoleList } from "./path-role.ts";
@@ -13,6 +14,7 @@ const kubernetes: Backend = defineBackend({
   paths: [pathConfig, pathRoleList, pathRole, pathLogin],
   ...RENEWAL_HOOKS,
   ...roleHooks(ROLES, "role/", ({ metadata }) => metadata.get("role")),
+  applicationLogins: APPLICATION_LOGINS,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
 });
 

@@ -2,6 +2,7 @@
 import { inNamespace } from "@strongroom/core/common";
 import type { CoreServices, Endpoints } from "@strongroom/core/endpoint";
 import { openNamespaces, type Source, type Survey } from "@strongroom/core/expiring";
+import type { Transaction } from "@strongroom/storage";
 import { END, ENDS_FOLDER, type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 
 type Services = Pick<CoreServices, "identities" | "namespaceKeys" | "namespaces">;
@@ -9,8 +10,11 @@ type Services = Pick<CoreServices, "identities" | "namespaceKeys" | "namespaces"
 const ROWS_PER_PAGE = 256;
 const MOST_ROWS = 100_000;
 
-/** A policy has no effect from its expiry on, however late this job is. */
-export function policyEndJobs(services: () => HistoryServices): ReturnType<Endpoints["identityJobs"]>[number] {
+/** A policy has no effect from its expiry on, however late this job is. `onExpiry` removes what exists only for it. */
+export function policyEndJobs(
+  services: () => HistoryServices,
+  onExpiry: (tx: Transaction, name: string) => Promise<void>,
+): ReturnType<Endpoints["identityJobs"]>[number] {
   return {
     rows: ENDS_FOLDER,
     plan: (storage, id) => {
@@ -19,13 +23,14 @@ export function policyEndJobs(services: () => HistoryServices): ReturnType<Endpo
     },
     isLocal: true,
     run: ({ store }, id) =>
-      store.write((tx) => {
+      store.write(async (tx) => {
         const end = END.read(services().identities.rows.view(tx), ENDS_FOLDER + id);
         const nowMs = store.nowMs();
         if (end === undefined || end.dueMs > nowMs) return;
         const policy = new VersionedPolicy(services(), tx, end.name, nowMs);
-        if (end.expires) policy.delete();
-        else policy.forget();
+        if (!end.expires) return policy.forget();
+        await onExpiry(tx, end.name);
+        policy.delete();
       }),
   };
 }

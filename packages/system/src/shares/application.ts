@@ -1,15 +1,17 @@
 /**
- * Connects an application to a folder for a client that may only share it. The server chooses the policy, its name and the
- * settings of the credential, so the client can put nothing else into them.
+ * Connects an application to a folder (ADR 143). The server chooses the policy, its name and the settings of the credential, so the
+ * client can put nothing else into them.
  */
 
 import type { SystemContext } from "@strongroom/core/endpoint";
-import type { Share } from "@strongroom/core/shares";
+import type { JsonMembers } from "@strongroom/core/request";
+import { lastingAcl, type Share } from "@strongroom/core/shares";
 import { formatTimestamp, invalid, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { ReviewServices } from "../access/review.ts";
 import { VersionedPolicy } from "../policies/policy-history.ts";
-import { type CredentialWish, issueCredential, requireIssuer } from "./application-credential.ts";
+import { type CredentialWish, issueLogin, issueToken, requireIssuer, rolesFor } from "./application-credential.ts";
+import { type ApplicationRoles, removeApplicationRoles } from "./application-roles.ts";
 import { requireGiver } from "./giver.ts";
 import type { Named } from "./named-share.ts";
 import { requireShareable, storeShare } from "./put-share.ts";
@@ -26,7 +28,10 @@ const POLICY = [
   ...Object.entries(OWN_ROUTES).map(([path, capability]) => `path "${path}" { capabilities = ["${capability}"] }\n`),
 ].join("");
 
-/** A repeated call gives the application a further credential. Throws `LogicalError`. */
+/**
+ * A repeated call gives the application a further credential, or admits a further subject. A login with an end, and all that a client
+ * with timed access makes, gets a policy and a share of its own, which end then. Throws `LogicalError`.
+ */
 export async function connectApplication(
   services: ReviewServices,
   context: SystemContext,
@@ -34,77 +39,129 @@ export async function connectApplication(
   wish: CredentialWish,
 ): Promise<LogicalResponse> {
   const { transaction: tx, nowMs } = context;
-  const application = HOLDER.exec(named.name)?.[1];
-  if (application === undefined || named.role === "approver")
-    throw invalid(
-      "a credential is for a viewer or an editor such as application:shop-web: small letters, digits and hyphens",
-    );
-  requireShareable(named);
+  const scope = { services, tx };
+  const application = requireApplication(named);
   requireIssuer(services, context, wish);
   const giver = await requireGiver(services, context, named);
-  // A secret ID knows of no membership, and would outlast one that is ended early.
-  if (wish.kind === "approle" && giver.term.endMs !== undefined)
-    throw refused("the access of this token has an end, so it can only make a token for an application");
-  const [known] = await sharesOfApplication({ services, tx }, named, application);
-  if (known !== undefined) requireConfined({ services, tx }, named, known);
-  const policy = known?.holder.id ?? addPolicy(services, context, `${application}-${named.role}`);
-  const share = { ...named, name: `policy:${policy}` };
-  await storeShare(services, context, share, giver, { askedMs: undefined, endText: undefined, merges: true });
+  const roles = rolesFor(scope, wish);
+  const earlier = await earlierShares(scope, named, application);
+  const askedMs = wish.ttlSeconds === 0 ? undefined : Math.floor(nowMs) + 1000 * wish.ttlSeconds;
+  const shareEndMs = roles === undefined ? undefined : askedMs;
+  const endMs = Math.min(shareEndMs ?? Infinity, giver.term.endMs ?? Infinity);
+  const admitted = roles && (await admittedBy(roles, earlier, wish));
+  const lasting = earlier.find((share) => services.shares.endOf(tx, share) === Infinity);
+  const known = admitted?.share ?? (endMs === Infinity ? lasting : undefined);
+  if (known !== undefined) requireConfined(services, context, named, known);
 
-  // The share may last longer, by the rights of another client.
-  const { endMs = Infinity, bounds } = giver.term;
-  const lastMs = Math.min(endMs, services.policies.withExpiry(tx, policy).expiresMs ?? Infinity);
-  const leftSeconds = Math.max(1, Math.floor((lastMs - nowMs) / 1000));
-  const isCut = leftSeconds < (wish.ttlSeconds || Infinity);
-  const timed = { ...wish, ttlSeconds: isCut ? leftSeconds : wish.ttlSeconds };
-  const data = issueCredential(services, context, timed, { application, policy, origin: { ...giver.origin, bounds } });
-  return withWarnings(
-    { kind: "data", data: { ...data, policy } },
-    isCut ? [`The credential ends at ${formatTimestamp(lastMs)}, with the access that it depends on.`] : [],
-  );
+  const policy = known?.holder.id ?? `${APPLICATION_PREFIX}${application}-${named.role}-${randomText(context)}`;
+  const lastMs = keepPolicy(services, context, policy, endMs);
+  const share = { ...named, name: `policy:${policy}` };
+  await storeShare(services, context, share, giver, { askedMs: shareEndMs, endText: undefined, merges: true });
+
+  const leftSeconds = lastMs === Infinity ? 0 : Math.max(1, Math.floor((lastMs - Math.floor(nowMs)) / 1000));
+  const warnings = [
+    ...endWarnings(roles === undefined ? Math.min(lastMs, askedMs ?? Infinity) : lastMs, askedMs),
+    ...furtherShareWarnings(scope, application, { lasting, known }),
+  ];
+  const grant = { application, policy, origin: giver.origin };
+  const answer = (data: JsonMembers): LogicalResponse =>
+    withWarnings({ kind: "data", data: { ...data, policy } }, warnings);
+  if (admitted !== undefined) return answer({ role: admitted.role, ttl: leftSeconds });
+  if (roles !== undefined)
+    return answer(await issueLogin(services, context, { ...wish, roles, ttlSeconds: leftSeconds }, grant));
+  const ttlSeconds = leftSeconds === 0 ? wish.ttlSeconds : Math.min(leftSeconds, wish.ttlSeconds || Infinity);
+  const origin = { ...giver.origin, bounds: giver.term.bounds };
+  return answer(issueToken(services, context, ttlSeconds, { ...grant, origin }));
 }
 
-/**
- * Returns the share that `ROLE:application:NAME` stands for, as one with the application's policy. Undefined for any other name,
- * and if the folder has no such share.
- */
-export async function applicationShare(scope: Scope, named: Named): Promise<Named | undefined> {
+/** Returns the shares that `ROLE:application:NAME` stands for, each with a policy of the application. None for any other name. */
+export async function applicationShares(scope: Scope, named: Named): Promise<readonly Named[]> {
   const application = HOLDER.exec(named.name)?.[1];
   const shares = application === undefined ? [] : await sharesOfApplication(scope, named, application);
-  const share = shares.find(({ role }) => role === named.role);
-  return share && { ...named, name: `policy:${share.holder.id}` };
+  return shares.flatMap(({ role, holder }) => (role === named.role ? { ...named, name: `policy:${holder.id}` } : []));
 }
 
 /** Deletes the policy and the roles of an application without shares. Its tokens then allow nothing. Returns warnings. */
 export async function endApplication(
   services: ReviewServices,
-  { transaction: tx, nowMs }: SystemContext,
+  context: SystemContext,
   policy: string,
 ): Promise<readonly string[]> {
-  const application = applicationOf(policy) ?? "";
-  if (services.shares.of(tx, { kind: "policy", id: policy }).length > 0 || !isBare({ services, tx }, policy))
-    return [`The credentials of ${application} stay valid, without this share.`];
-  for (const mount of services.mounts.table(tx, "write").byPath.values())
-    await mount.backend.applicationLogins?.remove(services.mounts.storage(tx, mount), { application, policy });
+  const { transaction: tx, nowMs } = context;
+  const mayEnd = isBare({ services, tx }, policy) || mayChangePolicy(services, context, policy, "delete");
+  if (services.shares.of(tx, { kind: "policy", id: policy }).length > 0 || !mayEnd)
+    return [`The credentials of ${applicationOf(policy)} stay valid, without this share.`];
+  await removeApplicationRoles({ services, tx }, policy);
   new VersionedPolicy(services, tx, policy, nowMs).delete();
   return [];
+}
+
+/** Returns the name of the application. Throws `LogicalError`. */
+function requireApplication(named: Named): string {
+  const application = HOLDER.exec(named.name)?.[1];
+  if (application === undefined || (named.role !== "viewer" && named.role !== "editor"))
+    throw invalid(
+      "a credential is for a viewer or an editor such as application:shop-web: small letters, digits and hyphens",
+    );
+  requireShareable(named);
+  return application;
 }
 
 /** A name means an application only within one folder, so no client reaches another folder's by it. */
 async function sharesOfApplication({ services, tx }: Scope, place: Named, name: string): Promise<readonly Share[]> {
   return (await services.shares.at(tx, place, "own")).filter(
-    ({ holder: { kind, id } }) => kind === "policy" && applicationOf(id) === name && services.policies.exists(tx, id),
+    ({ holder: { kind, id } }) => kind === "policy" && applicationOf(id) === name,
   );
 }
 
+/** Returns the shares that the application has with this role. Throws `LogicalError` if it has only another role. */
+async function earlierShares(scope: Scope, named: Named, application: string): Promise<readonly Share[]> {
+  const { services, tx } = scope;
+  const all = (await sharesOfApplication(scope, named, application)).filter(({ holder }) =>
+    services.policies.exists(tx, holder.id),
+  );
+  const same = all.filter(({ role }) => role === named.role);
+  if (all[0] === undefined || same.length > 0) return same;
+  throw refused(
+    `the application is ${all[0].role} of this folder: give that role, or first share the folder with ${named.name} as ${named.role}`,
+  );
+}
+
+/** Finds the role of the application that admits the subject already. */
+async function admittedBy(
+  roles: ApplicationRoles,
+  shares: readonly Share[],
+  wish: CredentialWish,
+): Promise<{ readonly share: Share; readonly role: string } | undefined> {
+  for (const share of roles.hooks.admits === undefined ? [] : shares) {
+    const role = (await roles.of(share.holder.id)).find((name) => roles.hooks.admits?.(roles.storage, name, wish));
+    if (role !== undefined) return { share, role };
+  }
+  return undefined;
+}
+
 /** A further credential gets all that the application has, so that must be no more than the client gives now. */
-function requireConfined(scope: Scope, { mount, folder, role }: Named, { holder, role: had }: Share): void {
-  if (had !== role) throw refused(`the application is ${had} of this folder: give that role, or choose another name`);
+function requireConfined(services: ReviewServices, context: SystemContext, named: Named, { holder }: Share): void {
+  const { transaction: tx } = context;
+  const { mount, folder, role } = named;
   const isInside = (share: Share): boolean =>
     share.mountUuid === mount.entry.uuid && share.folder.startsWith(folder) && [role, "viewer"].includes(share.role);
-  if (isBare(scope, holder.id) && scope.services.shares.of(scope.tx, holder).every(isInside)) return;
+  if (isBare({ services, tx }, holder.id) && services.shares.of(tx, holder).every(isInside)) return;
+  if (mayChangePolicy(services, context, holder.id, "update")) return;
   throw refused(
     "the application has further access, so only an administrator gives it a credential: choose another name",
+  );
+}
+
+/** A client that may write the policy of an application can give it any right already. */
+function mayChangePolicy(
+  services: ReviewServices,
+  { transaction: tx, bearer }: SystemContext,
+  policy: string,
+  operation: "update" | "delete",
+): boolean {
+  return (
+    lastingAcl(services, tx, bearer).check({ path: `sys/policies/acl/${policy}`, operation }).outcome === "allowed"
   );
 }
 
@@ -113,12 +170,41 @@ function isBare({ services, tx }: Scope, policy: string): boolean {
   return (services.policies.get(tx, policy)?.rules ?? []).every(({ pattern }) => Object.hasOwn(OWN_ROUTES, pattern));
 }
 
-/** The name is random, so that no later share revives the credentials of an earlier one. */
-function addPolicy(services: ReviewServices, context: SystemContext, stem: string): string {
-  const { transaction: tx, nowMs, entropy, token } = context;
-  const name = `${APPLICATION_PREFIX}${stem}-${toHex(entropy.bytes(8))}`;
+/** The name of a policy is random, so that no later share revives the credentials of an earlier one. */
+function randomText({ entropy }: SystemContext): string {
+  return toHex(entropy.bytes(8));
+}
+
+/** Creates the policy of an application, or extends it, so that it lasts at least until `endMs`. Returns its end. */
+function keepPolicy(services: ReviewServices, context: SystemContext, name: string, endMs: number): number {
+  const { transaction: tx, nowMs, token } = context;
+  const policy = new VersionedPolicy(services, tx, name, nowMs);
+  const before = policy.current();
+  const beforeMs = before === undefined ? 0 : (before.expiresMs ?? Infinity);
+  if (beforeMs >= endMs) return beforeMs;
+  const text = (before && policy.textOf(before.number)?.text) ?? POLICY;
+  const expiresMs = endMs === Infinity ? undefined : endMs;
   const author = { actor: token.displayName, entityId: token.entityId };
-  new VersionedPolicy(services, tx, name, nowMs).record(POLICY, author, { casRequired: false, expiresMs: undefined });
-  services.policies.put(tx, name, POLICY);
-  return name;
+  policy.record(text, author, { casRequired: before?.casRequired ?? false, expiresMs });
+  services.policies.put(tx, name, text, expiresMs);
+  return endMs;
+}
+
+function endWarnings(endMs: number, askedMs = Infinity): readonly string[] {
+  if (endMs === askedMs) return [];
+  if (endMs < askedMs) return [`The credential ends at ${formatTimestamp(endMs)}, with the access that it depends on.`];
+  const end = endMs === Infinity ? "without an end" : `until ${formatTimestamp(endMs)}`;
+  return [`This subject already has the access ${end}, and keeps it. To shorten it, take the share back first.`];
+}
+
+/** `known` is the share that the credential joins, if any. */
+function furtherShareWarnings(
+  { services, tx }: Scope,
+  application: string,
+  { lasting, known }: Readonly<Record<"lasting" | "known", Share | undefined>>,
+): readonly string[] {
+  const share = known ?? lasting;
+  if (share === undefined || services.shares.of(tx, share.holder).length < 2) return [];
+  const effect = known ? "gets too" : "does not get, because it has an end";
+  return [`${application} has further shares, which this credential ${effect}.`];
 }

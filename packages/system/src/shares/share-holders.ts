@@ -69,7 +69,7 @@ export function findHolder(scope: Scope, given: string): CurrentHolder | undefin
 
 /**
  * Works like `findHolder`, and also takes `application:NAME` for the policy of an application that has a share. Of several,
- * it takes the one that has `place`.
+ * it takes the one that has `place`. One without an end goes before those that will expire.
  */
 export async function searchHolder(
   scope: Scope,
@@ -90,8 +90,12 @@ export async function searchHolder(
     });
     if (paths.length > 0) folders.set(id, paths);
   }
-  const here = place && [...folders].find(([, paths]) => paths.includes(pathOfFolder(place)));
-  const [id, ...others] = here ? [here[0]] : folders.keys();
+  const lastingAmong = (ids: readonly string[]): readonly string[] => {
+    const lasting = ids.filter((id) => services.policies.lifeOf(tx, id)?.expiresMs === undefined);
+    return lasting.length > 0 ? lasting : ids;
+  };
+  const here = [...folders].flatMap(([id, paths]) => (place && paths.includes(pathOfFolder(place)) ? id : []));
+  const [id, ...others] = here.length > 0 ? lastingAmong(here).slice(0, 1) : lastingAmong([...folders.keys()]);
   if (others.length === 0) return id === undefined ? undefined : findHolder(scope, `policy:${id}`);
   // The folders are not named, because the client may have no right to them.
   throw refused(

@@ -5,22 +5,24 @@ import { escapedPolicies, judgeMove, lastingAcl, type SharedFolder, sectionsOf }
 import {
   type Fields,
   invalidField,
+  isChoice,
   type LogicalResponse,
-  NEW_NAME,
   type Operation,
   type Touch,
   withWarnings,
 } from "@strongroom/logical";
 import type { ReviewServices } from "../access/review.ts";
 import { expiryOf, SETTING_FIELDS } from "../policies/policy-settings.ts";
-import { applicationShare, connectApplication, endApplication } from "./application.ts";
+import { applicationShares, connectApplication, endApplication } from "./application.ts";
 import { type CredentialWish, credentialTouch } from "./application-credential.ts";
 import { requireGiver, requireOtherNames } from "./giver.ts";
 import { lookUp, type Named, namedBy, noHolder, requireNamed } from "./named-share.ts";
 import { putShare } from "./put-share.ts";
 import { approverConditions } from "./share-conditions.ts";
-import { APPLICATION_PREFIX, type CurrentHolder, type Scope, searchHolder } from "./share-holders.ts";
+import { type CurrentHolder, type Scope, searchHolder } from "./share-holders.ts";
 import { folderAt, holderBody, shareBody, shareList } from "./share-list.ts";
+
+const CREDENTIALS = ["token", "approle", "kubernetes", "github", "gitlab"] as const;
 
 const FIELDS = {
   path: {
@@ -42,15 +44,21 @@ const FIELDS = {
   },
   credential: {
     type: "string",
-    choices: ["token", "approle"],
+    choices: CREDENTIALS,
     description:
-      "For the holder application:NAME: create the application unless the folder has it, and return a new token, or a role_id and a secret_id.",
+      "For the holder application:NAME: create the application unless the folder has it, and return a new token, a role_id and a secret_id, or the role that admits the subject.",
     default: "",
   },
   auth_path: {
     type: "string",
-    description: "For the credential approle: the path of the auth method.",
-    default: "approle",
+    description: "The path of the credential's auth method. By default it is the value of credential.",
+    default: "",
+  },
+  subject: {
+    type: "string",
+    description:
+      "Who may log in: NAMESPACE/ACCOUNT for kubernetes, REPOSITORY_ID[@BRANCH] for github, PROJECT_ID for gitlab.",
+    default: "",
   },
   find: {
     type: "string",
@@ -121,15 +129,14 @@ export function sharesPath(services: ReviewServices): SystemPath {
         summary: "End a share.",
         handler: async (context, fields) => {
           const given = requireNamed(scopeOf(context), fields.get("path"));
-          const application = await applicationShare(scopeOf(context), given);
-          const named = application ?? given;
-          // Without its last approver, a folder gives its editors more.
-          if (named.role === "approver") await requireGiver(services, context, named);
-          const { holder, stored } = lookUp(scopeOf(context), named);
-          if (holder) await requireOtherNames(services, context, named, { holder, operation: "delete" });
-          for (const share of stored) services.shares.delete(context.transaction, share);
-          if (holder === undefined) return withWarnings({ kind: "empty" }, [noHolder(named)]);
-          return withWarnings({ kind: "empty" }, application ? await endApplication(services, context, holder.id) : []);
+          const ofApplication = await applicationShares(scopeOf(context), given);
+          const warnings: string[] = [];
+          for (const named of ofApplication.length > 0 ? ofApplication : [given]) {
+            const holder = await deleteShare(services, context, named);
+            if (holder === undefined) warnings.push(noHolder(named));
+            else if (named !== given) warnings.push(...(await endApplication(services, context, holder.id)));
+          }
+          return withWarnings({ kind: "empty" }, warnings);
         },
       },
     },
@@ -139,6 +146,21 @@ export function sharesPath(services: ReviewServices): SystemPath {
       "that hold a policy. The client's own policies must allow what it gives; with sudo on this path, it can also give capabilities that it lacks. " +
       "A delete for application:NAME also ends the credentials of an application without other shares.",
   });
+}
+
+/** Returns the holder, if the name has one. */
+async function deleteShare(
+  services: ReviewServices,
+  context: SystemContext,
+  named: Named,
+): Promise<CurrentHolder | undefined> {
+  const { transaction: tx } = context;
+  // Without its last approver, a folder gives its editors more.
+  if (named.role === "approver") await requireGiver(services, context, named);
+  const { holder, stored } = lookUp({ services, tx }, named);
+  if (holder) await requireOtherNames(services, context, named, { holder, operation: "delete" });
+  for (const share of stored) services.shares.delete(tx, share);
+  return holder;
 }
 
 async function listShares(
@@ -155,10 +177,9 @@ async function listShares(
     only ? lastingAcl(services, tx, context.bearer) : services.policies.aclOf(tx, context.token, "read");
   const ends = from &&
     to && { from: { ...from, folder: from.folder + name }, to: name ? { ...to, folder: to.folder.slice(0, -1) } : to };
-  const newPolicy = { path: `sys/policies/acl/${APPLICATION_PREFIX}${NEW_NAME}`, operation: "create" } as const;
   const data = {
     ...(await shareList(scope, fields.get("path"))),
-    writes_policies: mover().check(newPolicy).outcome === "allowed",
+    credentials: CREDENTIALS,
     // The command of 0.7.0 sends `merge` only to a server that has this member.
     former_approvers: [],
     ...(holder && {
@@ -193,8 +214,10 @@ async function sharedGroupsOf(
 /** Throws `LogicalError`. */
 function credentialOf(fields: Fields<typeof FIELDS>): CredentialWish {
   const kind = fields.get("credential");
-  if (kind !== "token" && kind !== "approle") throw invalidField("credential must be token or approle");
-  return { kind, authPath: fields.get("auth_path"), ttlSeconds: fields.get("ttl") ?? 0 };
+  if (!isChoice(FIELDS.credential, kind)) throw invalidField(`credential must be one of ${CREDENTIALS.join(", ")}`);
+  const subject = fields.get("subject");
+  if (subject !== "" && (kind === "token" || kind === "approle")) throw invalidField(`${kind} takes no subject`);
+  return { kind, subject, authPath: fields.get("auth_path") || kind, ttlSeconds: fields.get("ttl") ?? 0 };
 }
 
 /** A client meets its own gates on all that it gives. */

@@ -77,8 +77,7 @@ async function clientsOf(api: Api, folder: Folder, recipient: Recipient, gaps: S
   const requests = await searchTrail(api, valuesPath(folder), gaps);
   if (recipient.kind === "application") {
     // The further roles of an application have a suffix after its name.
-    const isOwn = (role: string): boolean =>
-      [role, role.replace(/\.[0-9a-f]+$/, "")].some((each) => each.endsWith(`/role/${recipient.name}`));
+    const isOwn = (role: string): boolean => role.split("/role/").at(-1)?.split(".")[0] === recipient.name;
     const names = requests.flatMap(({ client, role, token }) => {
       if (client === tokenName(recipient.name)) return token;
       return isOwn(role) ? role : [];

@@ -1,7 +1,7 @@
 /** Shares a folder with a person or a group, and takes a share back. */
 import type { Verdict } from "@strongroom/runtime/verdict";
 import { type Api, orDenied, SharingError } from "../api.ts";
-import { endOfCredentials, holdersOf, servedEnd } from "./credentials.ts";
+import { applicationEnd, holdersOf, revocationOf } from "./credentials.ts";
 import { membersOf } from "./directory.ts";
 import type { Folder } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
@@ -90,27 +90,28 @@ async function endedAmong(
 export async function unshare(api: Api, wish: Pick<Wish, "folder" | "name" | "plans">): Promise<Unshared> {
   const { folder } = wish;
   const find = wish.name.replace(/^application:.*/s, "");
-  const { shares, found, writes_policies: writesPolicies } = await listShares(api, folder.path, { find });
+  const { shares, found } = await listShares(api, folder.path, { find });
   const folderWarnings = await folderNotes(api, folder, shares);
   const from = recipientAt(shares, wish, found && recipientOf(found));
   const own = sharesWith(shares, folder, from);
   const steps: Step[] = [];
   const notes = own.length > 0 ? [] : [`${folder.path} itself was not shared with ${named(from)}.`];
   notes.push(...folderWarnings);
+  const ending: StoredShare[] = [];
   for (const [id, all] of Map.groupBy(from.kind === "application" ? own : [], ({ to }) => to.id)) {
     const isLast = (await listShares(api, folder.path, { find: `policy:${id}` })).found?.shares === all.length;
-    const end = async () => (writesPolicies === false ? servedEnd(api, all) : await endOfCredentials(api, id));
-    const ending = isLast ? await end().catch(orDenied) : undefined;
-    if (ending === undefined) notes.push(`The credentials of ${from.name} stay valid, without this share.`);
-    steps.push(...(ending ?? []));
+    if (isLast) ending.push(...all);
+    else notes.push(`The credentials of ${from.name} stay valid, without this share.`);
+    steps.push(...(isLast ? await revocationOf(api, id) : []));
   }
+  if (ending.length > 0) steps.push(applicationEnd(api, ending, from.name));
   const holders = wish.plans ? [] : await policyHolders(api, [from, ...own.map(({ to }) => to)]).catch(orDenied);
   // The share goes last, so that a repeated command finds what an interrupted one has left.
   const outcome = await run([...steps, ...own.map((each) => removal(api, each))], wish, notes);
   const ways = wish.plans
     ? { verdict: undefined, review: [], isReviewed: false }
     : await remainingWays(api, folder, from, holders);
-  return { ...outcome, from, ...ways };
+  return { ...outcome, steps: [...new Set(outcome.steps)], from, ...ways };
 }
 
 /** Lists the tokens, roles, people and groups that have a share through a policy. */
@@ -119,7 +120,7 @@ async function policyHolders(api: Api, recipients: readonly Recipient[]): Return
   return (await Promise.all([...new Set(names)].map((name) => holdersOf(api, name)))).flat();
 }
 
-/** Two administrators can create one application at the same time. Its name then stands for both. */
+/** The name of an application stands for all its policies: each credential with an end has its own. */
 export function sharesWith(
   shares: readonly StoredShare[],
   { path }: Folder,

@@ -47,8 +47,8 @@ export interface Listing {
   readonly refusal: string;
   /** `shares` counts those of all folders. `group_ids` are the holder's groups that have one of the listed shares. */
   readonly found?: HolderBody & { readonly shares: number; readonly group_ids?: readonly string[] };
-  /** False if the server must make the policy and the credential of an application. A server of 0.7.0 cannot, and does not say. */
-  readonly writes_policies?: boolean;
+  /** The kinds of credentials that the server makes for applications. A server of 0.7.0 makes none. */
+  readonly credentials?: readonly string[];
   readonly obstacles?: readonly string[];
   /** The policies that restrict the source of a move, and not its destination. */
   readonly left_policies?: readonly string[];

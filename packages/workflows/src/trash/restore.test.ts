@@ -10,7 +10,7 @@ function refusing(count: number, members: object): Api {
   let left = count;
   const error = Object.assign(new Error("refused"), { status: 400, ...members });
   const send = () => (left-- > 0 ? Promise.reject(error) : Promise.resolve({ data: ENTRY }));
-  return { randomId: () => "", nowMs: () => 0, send };
+  return { send };
 }
 
 describe("restore", () => {

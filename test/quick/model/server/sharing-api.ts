@@ -4,13 +4,9 @@ import { wireStatus } from "@strongroom/api";
 import { authOf, bodyOf, type TestNode } from "@strongroom/system/testing";
 import type { Api } from "@strongroom/workflows/shares";
 
-let ids = 0;
-
 /** `namespace` is empty or ends with a slash. The default token is the root token. */
 export function sharingApi(node: TestNode, namespace: string, ownToken?: string): Api {
   return {
-    randomId: () => `id${++ids}`,
-    nowMs: () => node.store.clock.wallMs(),
     async send({ operation, path, query = {}, body }) {
       const options = {
         body,

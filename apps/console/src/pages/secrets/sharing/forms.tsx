@@ -134,7 +134,7 @@ export function ApplicationForm({ folder, access }: FormProps): ReactNode {
       mount,
       environment,
     });
-    return { ...made, name, end: made.ttlSeconds && new Date(api.nowMs() + 1000 * made.ttlSeconds).toISOString() };
+    return { ...made, name, end: made.ttlSeconds && new Date(Date.now() + 1000 * made.ttlSeconds).toISOString() };
   }, restartList);
   const options = [
     `-app=${method}`,
@@ -143,7 +143,7 @@ export function ApplicationForm({ folder, access }: FormProps): ReactNode {
     ...flags,
   ];
   const made = useWhileTrue(action.data, access, (now, given) => {
-    const hasExpired = typeof given.end === "string" && Date.parse(given.end) <= api.nowMs();
+    const hasExpired = typeof given.end === "string" && Date.parse(given.end) <= Date.now();
     return !hasExpired && isShared(now, folder, (each) => each.kind === "application" && each.name === given.name);
   });
   const hasSecret = Object.keys(made?.credential ?? {}).length > 0;
