@@ -131,12 +131,13 @@ function unquoted(quoted: string, quote: Quote): Value {
   };
 }
 
-/** Says how readers differ on text in double quotes. `\n` alone is the usual way to write a line break. */
+/** Says how readers differ on text in double quotes. In PEM, `\n` can only mean a line break. */
 function doubtOf(quoted: string): string | undefined {
   const escaped = [...quoted.matchAll(/\\([\s\S])/g)].map(([, character = ""]) => character);
   const others = escaped.filter((character) => character !== "n").join("");
   if (/["\\$`]/.test(others)) return 'has a backslash before ", \\, $ or ` that is dropped, but that some readers keep';
-  if (others !== "" && escaped.includes("n")) return "has \\n, which is read as a line break, beside other backslashes";
+  if (escaped.includes("n") && (others !== "" || !quoted.includes("-----BEGIN ")))
+    return "has \\n, which is read as a line break, but which a shell keeps";
   if (/[abfrtv'\n]/.test(others)) return "has a backslash that is stored, but that some readers take for an escape";
   return EXPANSION.test(quoted) ? NOT_REPLACED : undefined;
 }

@@ -14,4 +14,5 @@ export {
   variableNamesIn,
   variablesOf,
   variableText,
+  variableWarnings,
 } from "./variables.ts";

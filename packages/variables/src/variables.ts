@@ -100,6 +100,19 @@ export function variableNamesIn(path: string, keys: readonly string[]): Map<stri
   return new Map(keys.filter((key) => key !== "value").map((key) => [key, safeName(key)]));
 }
 
+/** Says which of these keys `strongroom run` refuses, or passes under another name. No sentence has a value. */
+export function variableWarnings(data: NamedValues["data"]): string[] {
+  const keys = Map.groupBy(Object.keys(data), safeName);
+  return [...keys].flatMap(([name, [key = "", ...others]]) => {
+    if (others.length > 0)
+      return `strongroom run refuses ${[key, ...others].join(" and ")} together, because each becomes ${name}.`;
+    const value = data[key];
+    if (loadsCode(name, typeof value === "string" ? value : JSON.stringify(value)))
+      return `strongroom run refuses ${key} unless its command line names that key, because it can change the program that runs.`;
+    return name === key ? [] : `strongroom run passes ${key} as ${name}.`;
+  });
+}
+
 /** Returns a valid variable name unchanged. Throws `VariableError` for a name that shells do not accept. */
 export function checkVariableName(name: string): string {
   if (NAME.test(name)) return name;

@@ -1,5 +1,5 @@
 /** Imports a `.env` file into a secret, or into a folder. The file is read in the browser, by the parser of the commands. */
-import { looksLikeEnvFile, parseEnvFile, preambleOf } from "@strongroom/variables";
+import { looksLikeEnvFile, parseEnvFile, preambleOf, variableWarnings } from "@strongroom/variables";
 import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";
 import { goTo } from "../../api/location.ts";
@@ -139,7 +139,7 @@ function parsed(text: string): Parsed {
     const file = looksLikeEnvFile(text) ? parseEnvFile(text, "The file") : undefined;
     const data = file ? Object.fromEntries(file.members) : dataOfJson(text);
     if (Object.keys(data).length === 0) return { error: new Error("The file has no variables.") };
-    return { data, warnings: file?.warnings ?? [] };
+    return { data, warnings: [...(file?.warnings ?? []), ...variableWarnings(data)] };
   } catch (error) {
     return { error: error as Error };
   }
