@@ -1,5 +1,19 @@
 import { describe, expect, it } from "vitest";
-import { actions, address, commands, confirm, field, fill, notices, press, rows, sees, shows, text } from "./page.ts";
+import {
+  actions,
+  address,
+  commands,
+  confirm,
+  field,
+  fill,
+  key,
+  notices,
+  press,
+  rows,
+  sees,
+  shows,
+  text,
+} from "./page.ts";
 import { Site } from "./site.ts";
 import { window } from "./window.ts";
 
@@ -44,6 +58,31 @@ describe("a folder", () => {
     expect(commands()).toEqual(["scan secret/metadata/shop/"]);
     await press("Folders in shop/");
     await shows(rows("Folders"), ["secret", "shop"]);
+  });
+
+  it("marks a deleted secret, which the search puts last and whose name stays taken", async () => {
+    for (const name of ["pay", "pay-gone", "payments"]) await put(`marks/${name}`, { a: "1" });
+    await site.write("secret/delete/marks/pay", { versions: [1] });
+    await site.write("secret/destroy/marks/pay-gone", { versions: [1] });
+    const marked = ["pay deleted", "pay-gone deleted", "payments"];
+    await site.open("secrets/secret/marks/");
+    await shows(rows("Secrets"), marked);
+    await site.open("secrets/secret/marks/", await site.tokenWith({ "secret/+/marks/*": "read list create" }));
+    await fill({ "Search subfolders": true, "Filter by name": "pay-" });
+    await shows(rows("Secrets"), ["pay-gone deleted"]);
+    await key("/");
+    await fill({ "Name to find": "pay" });
+    await shows(
+      rows("Results"),
+      ["payments", "pay deleted", "pay-gone deleted"].map((row) => `secret/marks/${row}`),
+    );
+    for (const token of [site.node.rootToken, await site.tokenWith({ "secret/data/marks/*": "read create" })]) {
+      await site.open("secrets/secret/marks/payments", token);
+      await press(token === site.node.rootToken ? "Copy or move" : "Copy to");
+      await fill({ "New name": "marks/pay" });
+      await press("Copy secret");
+      await sees("marks/pay exists already", "its newest version is deleted. To free the name");
+    }
   });
 
   it("opens without its last slash, and shows a secret that another client adds", async () => {
@@ -276,6 +315,18 @@ describe("an import", () => {
     await confirm("Save");
     await shows(address, "secrets/secret/imports/app");
     expect(await valuesOf("imports/app")).toEqual({ A: "1", B: "two words" });
+  });
+
+  it("warns of a line break in a path, and of the names that run changes or refuses", async () => {
+    await site.open("secrets/secret/imports/?view=import");
+    await fill({ "Lines of the file": 'DIR="C:\\nodejs"\ndb.url=a\nNODE_OPTIONS=b\nx-y=c\nx_y=d\nENV=production' });
+    await sees(
+      "line 1: the value of DIR has \\n, which is read as a line break",
+      "run passes db.url as db_url.",
+      "run refuses NODE_OPTIONS unless",
+      "run refuses x-y and x_y together",
+    );
+    expect(text()).not.toContain("refuses ENV");
   });
 
   it.each([

@@ -3,6 +3,8 @@
 export interface Findable {
   /** The text in which the words are looked for, in lower case. It ends with the name. */
   readonly haystack: string;
+  /** A deleted item comes after all others. */
+  readonly isDeleted?: boolean;
 }
 
 /** Returns the `most` best items that contain each word, and the number of all that do. */
@@ -13,12 +15,12 @@ export function bestMatches<T extends Findable>(
 ): { best: T[]; count: number } {
   const words = typed.toLowerCase().split(" ").filter(Boolean);
   const last = words.at(-1) ?? "";
-  const ranks: [T[], T[], T[], T[]] = [[], [], [], []];
+  const ranks: [T[], T[], T[], T[], T[]] = [[], [], [], [], []];
   let count = 0;
   for (const item of items) {
     if (!words.every((word) => item.haystack.includes(word))) continue;
     count++;
-    const rank = ranks[rankOf(item.haystack, last)];
+    const rank = ranks[item.isDeleted ? 4 : rankOf(item.haystack, last)];
     if (rank.length < most) rank.push(item);
   }
   return { best: ranks.flat().slice(0, most), count };

@@ -12,17 +12,29 @@ export function namedPlaces(mount: Mount, { pathsBelow }: Rules): string[] {
   return (used.length > 0 ? used : pathsBelow(prefixOf(mount, "metadata"), "list")).map((name) => mount.path + name);
 }
 
+export interface FoundPlace {
+  readonly path: string;
+  /** True for a secret whose current version is deleted or destroyed. */
+  readonly isDeleted: boolean;
+}
+
 /** Scans where the token may, lists folder by folder elsewhere, and adds the names in its rules. */
-export const findSecrets: Finder<string> = async ({ stores }, { may, namesBelow }, listings) => {
+export const findSecrets: Finder<FoundPlace> = async ({ stores }, { may, namesBelow }, listings) => {
+  const deleted = new Set<string>();
   const visit = async (mount: Mount, folder: string): Promise<string[]> => {
     const [listed, data] = [prefixOf(mount, "metadata") + folder, prefixOf(mount, "data") + folder];
     const isUsable = (name: string): boolean => may(data + name, ...USES);
     const named = (names: readonly string[]): string[] => names.map((name) => mount.path + folder + name);
+    const list = async (operation: "list" | "scan"): Promise<readonly string[]> => {
+      const found = await listings.secrets(listed, hasVersions(mount), operation);
+      for (const path of named(found.deleted)) deleted.add(path);
+      return found.names;
+    };
     if (!mount.type.endsWith("cubbyhole") && may(listed, "scan")) {
-      const secrets = (await listings.keys(listed, "scan")).filter(isUsable);
+      const secrets = (await list("scan")).filter(isUsable);
       return named([...foldersOf(secrets), ...secrets]);
     }
-    const keys = may(listed, "list") ? await listings.keys(listed) : [];
+    const keys = may(listed, "list") ? await list("list") : [];
     const names = [...new Set([...keys, ...namesBelow(listed), ...namesBelow(data)])];
     const below = await Promise.all(
       names
@@ -34,11 +46,16 @@ export const findSecrets: Finder<string> = async ({ stores }, { may, namesBelow 
     );
     return [...named(names.filter((name) => !name.endsWith("/") && isUsable(name))), ...below.flat()];
   };
-  return (await Promise.all(stores.map((mount) => visit(mount, "")))).flat();
+  const paths = (await Promise.all(stores.map((mount) => visit(mount, "")))).flat();
+  return paths.map((path) => ({ path, isDeleted: deleted.has(path) }));
 };
 
-export function prefixOf({ path, options }: Mount, aspect: "data" | "metadata"): string {
-  return options?.version === "2" ? `${path}${aspect}/` : path;
+function hasVersions({ options }: Mount): boolean {
+  return options?.version === "2";
+}
+
+export function prefixOf(mount: Mount, aspect: "data" | "metadata"): string {
+  return hasVersions(mount) ? `${mount.path}${aspect}/` : mount.path;
 }
 
 function foldersOf(names: readonly string[]): Set<string> {

@@ -69,7 +69,10 @@ export function useSources(typed: string, withKeys: boolean): readonly Source[] 
   const pages = sections.map(({ name, title, icon }) => hit(icon, title, "", () => `/${name}`));
   return [
     useSource("Secrets", secrets, secrets.data?.isComplete, ({ found }) =>
-      found.map((path) => hit(path.endsWith("/") ? Folder : FileKey, path, "", () => `/secrets/${encodePath(path)}`)),
+      found.map(({ path, isDeleted }) => ({
+        ...hit(path.endsWith("/") ? Folder : FileKey, path, "", () => `/secrets/${encodePath(path)}`),
+        ...(isDeleted && { isDeleted, detail: "deleted" }),
+      })),
     ),
     ...(withKeys ? [keySource(keys, typed)] : []),
     useSource("Roles and users", roles, roles.data?.isComplete, ({ found }) =>

@@ -25,6 +25,12 @@ export function findVersion(
   return { found: false, response: { kind: "data", status: 404, data } };
 }
 
+/** True if the current version is deleted or destroyed, so that a read finds no values. */
+export function readsAsDeleted(metadata: KeyMetadata | undefined, nowMs: number): boolean {
+  const current = metadata?.versions.get(metadata.currentVersion);
+  return current !== undefined && (current.destroyed || isDeleted(current, nowMs));
+}
+
 /** A deletion time in the future does not count yet. */
 export function isDeleted(version: VersionMetadata, nowMs: number): boolean {
   return version.deletedMs !== 0 && version.deletedMs <= nowMs;

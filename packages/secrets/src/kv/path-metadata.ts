@@ -16,7 +16,7 @@ import {
 } from "@strongroom/logical";
 import { announce } from "./changes.ts";
 import { patchCustomMetadata, replaceCustomMetadata } from "./custom-metadata.ts";
-import { isDeleted } from "./find-version.ts";
+import { isDeleted, readsAsDeleted } from "./find-version.ts";
 import { type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { deletionWarnings } from "./references/followers.ts";
@@ -51,6 +51,10 @@ const fields = {
   },
   limit: { type: "int", description: "List at most this many names; all of them if it is not positive." },
   exclude_deleted: { type: "bool", description: "Do not list the secrets whose current version is deleted." },
+  mark_deleted: {
+    type: "bool",
+    description: "Name in key_info the listed secrets whose current version is deleted or destroyed.",
+  },
 } as const satisfies FieldSchemas;
 
 /** A write of none of these leaves the secret unchanged or absent. */
@@ -144,15 +148,19 @@ async function list(context: RequestContext, request: LogicalRequest, given: Met
   const page = { ...(after === undefined ? {} : { after }), ...(limit > 0 && !filters ? { limit } : {}) };
   const rows = KvRows.of(context);
   const names = await (isScan(request) ? rows.scan(folder, page) : rows.list(folder, page));
-  if (!filters) return listResponse(names);
+  const marks = given.get("mark_deleted") === true;
+  if (!filters && !marks) return listResponse(names);
   const kept: string[] = [];
+  const info = new Map<string, JsonValue>();
   for (const name of names) {
     await context.storage.pacer.step();
     const metadata = name.endsWith("/") ? undefined : rows.metadata(folder + name);
     const current = metadata?.versions.get(metadata.currentVersion);
-    if ((current === undefined || !isDeleted(current, context.nowMs)) && kept.push(name) === limit) break;
+    if (filters && current !== undefined && isDeleted(current, context.nowMs)) continue;
+    if (marks && readsAsDeleted(metadata, context.nowMs)) info.set(name, { deleted: true });
+    if (kept.push(name) === limit) break;
   }
-  return listResponse(kept);
+  return info.size === 0 ? listResponse(kept) : { kind: "data", data: { key_info: info, keys: kept } };
 }
 
 function write(context: RequestContext, given: MetadataFields): LogicalResponse {

@@ -3,7 +3,7 @@ import { type Mounted, type MountInfo, type OtherPaths, type RequestContext, ref
 import { present } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
 import { type Route, requireEndpoint, requireSource, type TransferKind, takesDeleted } from "./copy-access.ts";
-import { isDeleted } from "./find-version.ts";
+import { isDeleted, readsAsDeleted } from "./find-version.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { requireCreate, type StoredVersion } from "./store-versions.ts";
@@ -65,12 +65,13 @@ export async function planTransfer(context: RequestContext, transfer: Transfer):
       plan.vanished.push(name);
       continue;
     }
-    if (to.metadata(key) !== undefined) {
+    const occupant = to.metadata(key);
+    if (occupant !== undefined) {
       plan.skipped++;
       if (transfer.skipExisting) continue;
       const taken =
         folders === undefined ? target.mount.path + key : `a secret in ${target.mount.path}${folders.target}`;
-      throw refused(`${taken} exists already`);
+      throw takenName(taken, readsAsDeleted(occupant, context.nowMs));
     }
     const records = metadata.versions.versions().map((number) => ({
       number,
@@ -91,6 +92,11 @@ export async function planTransfer(context: RequestContext, transfer: Transfer):
     plan.withheld += withheld.size;
   }
   return plan;
+}
+
+function takenName(taken: string, isSoftDeleted: boolean): Error {
+  const advice = ": only its newest version is deleted. To free the name, delete it with all its versions";
+  return refused(`${taken} exists already${isSoftDeleted ? advice : ""}`);
 }
 
 /** Throws `LogicalError` permission_denied also if no secret has the name, so that a token does not learn which ones exist. */

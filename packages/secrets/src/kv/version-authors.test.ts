@@ -96,6 +96,17 @@ describe("the client that has deleted a version", () => {
   });
 });
 
+describe("a list with mark_deleted", () => {
+  it("names the secrets of its page whose current version is deleted", async () => {
+    const mount = new KvMount();
+    for (const key of ["a", "b", "c"]) await mount.ask(`POST data/${key}`, DATA);
+    for (const key of ["b", "c"]) await mount.ask(`DELETE data/${key}`);
+    const list = (limit: string) => mount.data("LIST metadata/", undefined, { mark_deleted: "true", limit });
+    expect(await list("1")).toEqual({ keys: ["a"] });
+    expect(await list("2")).toEqual({ keys: ["a", "b"], key_info: { b: { deleted: true } } });
+  });
+});
+
 describe("a list with exclude_deleted", () => {
   it("leaves out the secrets whose current version is deleted, before it applies the limit", async () => {
     const mount = new KvMount();

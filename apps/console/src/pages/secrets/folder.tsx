@@ -6,7 +6,7 @@ import { Command } from "../../components/copy.tsx";
 import { FilterInput } from "../../components/filter-input.tsx";
 import { Checkbox } from "../../components/form.tsx";
 import { Visible } from "../../components/invisible.tsx";
-import { Card, Page } from "../../components/layout.tsx";
+import { Badge, Card, Page } from "../../components/layout.tsx";
 import { NameList } from "../../components/name-list.tsx";
 import { countOf, ShowMore } from "../../components/paging.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
@@ -102,9 +102,12 @@ function Contents({ entry }: { readonly entry: Entry }): ReactNode {
                 hrefOf={(name) => hrefOf(entry.path + name)}
                 iconOf={iconOf}
                 contentOf={(name) => (
-                  <span className="clipped">
-                    <Visible text={name} />
-                  </span>
+                  <>
+                    <span className="clipped">
+                      <Visible text={name} />
+                    </span>
+                    {query.data?.deleted?.has(name) && <Badge tone="warn">deleted</Badge>}
+                  </>
                 )}
               />
             );

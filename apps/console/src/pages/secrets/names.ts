@@ -3,27 +3,34 @@ import type { UseQueryResult } from "@tanstack/react-query";
 import {
   type Asked,
   type Found,
-  findNames,
+  findEntries,
   firstOf,
   matcher,
   type Pages,
   useFound,
   usePages,
 } from "../../api/pages.ts";
-import { listingOf } from "../../api/queries.ts";
 import { type Call, orElse } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
+import { type DeletionMark, listSecrets, MARK_DELETED, type SecretListing } from "../../api/secret-lists.ts";
 import { apiPath, type Entry, entryAt } from "./store.ts";
 
 export interface Names {
   /** Relative to the folder. That of a subfolder ends in a slash. */
   readonly names: readonly string[];
+  /** Those whose current version is deleted or destroyed. */
+  readonly deleted?: readonly string[];
   /** False if the folder may have other names, and some of these may not exist. */
   readonly isListed: boolean;
 }
 
 /** The first of the names that match a filter. */
-export type NamesPage = Found<string> & Pick<Names, "isListed">;
+export type NamesPage = FoundSecrets & Pick<Names, "isListed">;
+
+interface FoundSecrets extends Found<string> {
+  /** The secrets whose current version is deleted or destroyed. */
+  readonly deleted?: ReadonlySet<string>;
+}
 
 /** With `isDeep`, the names are those of the secrets in all subfolders. */
 export function useNamePages(folder: Entry, { isDeep = false } = {}): Pages<NamesPage> {
@@ -46,21 +53,27 @@ export function useNames(folder: Entry, { enabled = true, onlyFolders = false } 
 /** Returns the secrets of a folder and of all its subfolders. */
 export async function secretsBelow(folder: Entry, rules: Rules, signal?: AbortSignal): Promise<Names> {
   const scanned = await listed(folder, rules, { operation: "scan", signal });
-  if (scanned !== undefined) return { names: scanned, isListed: true };
+  if (scanned !== undefined) return { ...scanned, isListed: true };
   return await walk(folder, rules, signal);
 }
 
 /** Lists folder by folder, for a token that may not scan. */
 async function walk(folder: Entry, rules: Rules, signal?: AbortSignal): Promise<Names> {
   const own = await namesIn(folder, rules, signal);
+  const deleted = new Set(own.deleted);
   const parts = await Promise.all(
     own.names.map(async (name): Promise<Names> => {
-      if (!name.endsWith("/")) return { names: [name], isListed: true };
+      if (!name.endsWith("/")) return { names: [name], deleted: deleted.has(name) ? [name] : [], isListed: true };
       const below = await secretsBelow(entryAt(folder.mount, folder.name + name), rules, signal);
-      return { ...below, names: below.names.map((each) => name + each) };
+      const inFolder = (names: readonly string[] = []): string[] => names.map((each) => name + each);
+      return { ...below, names: inFolder(below.names), deleted: inFolder(below.deleted) };
     }),
   );
-  return { names: parts.flatMap(({ names }) => names), isListed: [own, ...parts].every(({ isListed }) => isListed) };
+  return {
+    names: parts.flatMap(({ names }) => names),
+    deleted: parts.flatMap((part) => part.deleted ?? []),
+    isListed: [own, ...parts].every(({ isListed }) => isListed),
+  };
 }
 
 /** True if a path without its last slash is a folder: it has names, or the token's rules cover only what is below it. */
@@ -73,8 +86,8 @@ export async function isFolder(entry: Entry, rules: Rules): Promise<boolean> {
 async function findSecrets(folder: Entry, rules: Rules, asked: Asked, signal: AbortSignal): Promise<NamesPage> {
   const found = await searched(folder, rules, asked, { operation: "scan", signal });
   if (found !== undefined) return { ...found, isListed: true };
-  const { names, isListed } = await walk(folder, rules, signal);
-  return { ...firstOf(names.filter(matcher(asked.text)), asked.limit), isListed };
+  const { names, deleted, isListed } = await walk(folder, rules, signal);
+  return { ...firstOf(names.filter(matcher(asked.text)), asked.limit), deleted: new Set(deleted), isListed };
 }
 
 async function findChildren(folder: Entry, rules: Rules, asked: Asked, signal?: AbortSignal): Promise<NamesPage> {
@@ -83,13 +96,14 @@ async function findChildren(folder: Entry, rules: Rules, asked: Asked, signal?: 
   if (found === undefined) return { ...firstOf(named, asked.limit), isListed: false };
   return found.hasMore
     ? { ...found, isListed: true }
-    : { ...firstOf(withEmptyFolders(found.items, named), Number.POSITIVE_INFINITY), isListed: true };
+    : { ...found, ...firstOf(withEmptyFolders(found.items, named), Number.POSITIVE_INFINITY), isListed: true };
 }
 
 async function namesIn(folder: Entry, rules: Rules, signal?: AbortSignal): Promise<Names> {
   const named = namedIn(folder, rules);
-  const keys = await listed(folder, rules, { operation: "list", signal });
-  return { names: keys === undefined ? named : withEmptyFolders(keys, named), isListed: keys !== undefined };
+  const found = await listed(folder, rules, { operation: "list", signal });
+  if (found === undefined) return { names: named, isListed: false };
+  return { ...found, names: withEmptyFolders(found.names, named), isListed: true };
 }
 
 function namedIn(folder: Entry, { namesBelow }: Rules): string[] {
@@ -108,9 +122,17 @@ async function searched(
   { may }: Rules,
   asked: Asked,
   call: Pick<Call, "operation" | "signal">,
-): Promise<Found<string> | undefined> {
+): Promise<FoundSecrets | undefined> {
   const path = apiPath(folder, "metadata");
-  return may(path, call.operation) ? await orElse(findNames(path, asked, call), [403], undefined) : undefined;
+  if (!may(path, call.operation)) return undefined;
+  const deleted = new Set<string>();
+  const itemOf = (name: string, info: DeletionMark | undefined): string => {
+    if (info?.deleted) deleted.add(name);
+    return name;
+  };
+  const query = folder.hasVersions ? MARK_DELETED : {};
+  const found = await orElse(findEntries(path, asked, { ...call, query, itemOf }), [403], undefined);
+  return found && { ...found, deleted };
 }
 
 /** Returns undefined if the token may not. */
@@ -118,8 +140,8 @@ async function listed(
   folder: Entry,
   { may }: Rules,
   call: Pick<Call, "operation" | "signal">,
-): Promise<readonly string[] | undefined> {
+): Promise<SecretListing | undefined> {
   const path = apiPath(folder, "metadata");
   if (!may(path, call.operation)) return undefined;
-  return (await orElse(listingOf(path, call), [403], undefined))?.keys;
+  return await orElse(listSecrets(path, folder.hasVersions, call), [403], undefined);
 }

@@ -4,7 +4,7 @@ import type { Rules } from "../../api/rules.ts";
 import { MAX_WRITES, type PlannedWrite, readSecrets, writeAll } from "./batch.ts";
 import { secretsBelow } from "./names.ts";
 import { counted } from "./retention.ts";
-import { apiPath, dataIn, type Entry, entryAt, isCubbyhole } from "./store.ts";
+import { apiPath, dataIn, type Entry, entryAt, isCubbyhole, type Snapshot } from "./store.ts";
 
 export type TransferKind = "copy" | "move";
 
@@ -105,7 +105,7 @@ async function copyNewest({ source, target, skipsExisting }: Transfer, rules: Ru
     }
     if (original.snapshot.state !== "present") deleted++;
     else if (isTaken && skipsExisting) skipped++;
-    else if (isTaken) throw new Error(`${entry.path} exists already, so nothing was changed.`);
+    else if (isTaken) throw takenName(entry, snapshot);
     else {
       const free = { ...snapshot, ...(entry.hasVersions && { version: 0 }) };
       writes.push({ entry, snapshot: free, data: dataIn(original.snapshot) });
@@ -119,6 +119,12 @@ async function copyNewest({ source, target, skipsExisting }: Transfer, rules: Ru
   if (warnings === undefined) throw new Error("A secret exists at the destination, so nothing was changed.");
   if (deleted > 0) warnings.push(`Left out ${counted(deleted, "secret")} whose newest version is deleted.`);
   return { count: writes.length, isPartial: true, warnings: [...warnings, ...leftOut(skipped)] };
+}
+
+function takenName({ path }: Entry, { state }: Snapshot): Error {
+  const advice = " Only its newest version is deleted. To free the name, delete it with all its versions.";
+  const isSoftDeleted = state === "deleted" || state === "destroyed";
+  return new Error(`${path} exists already, so nothing was changed.${isSoftDeleted ? advice : ""}`);
 }
 
 function endpointOf(source: Entry, kind: TransferKind): string {
