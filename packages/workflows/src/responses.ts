@@ -209,6 +209,8 @@ export interface OffboardingReport {
   readonly readable: { readonly count: number; readonly complete: boolean };
   readonly not_searched: readonly string[];
   readonly needs_self?: boolean;
+  /** The secret IDs that are neither destroyed nor adopted: those that the client has made, and those without an owner. */
+  readonly undecided_secret_ids?: readonly ("own" | "unowned")[];
   /** Says what the verdict does not cover. */
   readonly unchecked: string;
   /** The reasons of the verdict, and the doubts beside a "no". */

@@ -47,6 +47,9 @@ describe("the audit trail", () => {
       "audit/search?client=mia&operation=read&since=1h",
       ["audit search -client=mia -operation=read -since=1h"],
     ]);
+    await fill({ Path: "secret/shop " });
+    await submit("Path");
+    await shows(withoutIds("Requests"), [expect.stringContaining("secret/shop/db version 1")]);
     await fill({ "Errors only": true, Path: PATH });
     await submit("Path");
     await sees("No request matches The search covers secret/data/shop/db and all below it, since 1h.");
@@ -115,6 +118,10 @@ describe("an incident", () => {
     ]);
     await press("Offboard token-billing");
     expect(address()).toMatch(/offboard=[0-9a-f]{12}$/);
+    await shows(title, `Offboard token-billing (${address().slice(-12)})`);
+    await press("Offboard now");
+    await confirm("Offboard");
+    await sees("Ended: the token token-billing (");
   });
 
   it("leads from a secret to its reader, offboards that person, and replaces the value", async () => {
@@ -177,6 +184,27 @@ describe("an incident", () => {
     await shows(notices, ["zoe is disabled already. This is the plan for what is left."]);
     await site.open(`people/${id}?view=offboard`);
     await sees("zoe is disabled already.");
+  });
+
+  it.each([
+    ["ole", "Destroy them, and end their logins", "destroy", false],
+    ["pia", "Keep them, as my own", "adopt", true],
+  ])("asks what becomes of the secret IDs that %s has made", async (name, choice, verb, stillWorks) => {
+    const [mount, role] = [`auth/${verb}`, `auth/${verb}/role/web`];
+    await site.write(`sys/${mount}`, { type: "approle" });
+    await site.write(role, { token_ttl: "1h" });
+    await site.policy(name, { [`${role}/secret-id`]: "update" });
+    const { id, token } = await site.person(name, [name]);
+    const body = { ...(await site.read(`${role}/role-id`)), ...(await site.write(`${role}/secret-id`, {}, { token })) };
+    await site.open(`people/${id}?view=offboard`);
+    await sees("accepts 1 secret ID that the client has made", "asks whether to destroy or to keep");
+    await press("Offboard now");
+    await fill({ "Secret IDs that the client has made": choice });
+    await shows(commands, [`offboard -${verb}-secret-ids ${id}`]);
+    await confirm("Offboard");
+    await sees(`Ended: ${name} cannot log in`);
+    const [login] = await Promise.allSettled([site.call("update", `${mount}/login`, { token: null, body })]);
+    expect(login.status === "fulfilled").toBe(stillWorks);
   });
 
   it("asks before the user offboards the own login", async () => {

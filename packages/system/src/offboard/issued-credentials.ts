@@ -70,6 +70,7 @@ export async function reportCredentials(
   for (const [role, some] of Map.groupBy(own, (each) => roleOf(run, each))) {
     if (role === skipped) continue;
     for (const each of some) list(run, each, "live");
+    report.undecided.add("own");
     const failed = some.map((each) => destroyPath(run, each)).find((path) => run.failures.has(path));
     const remedy = failed ? `the update of ${failed} has failed: ${run.failures.get(failed)}` : REMEDY;
     report.problems.add(`${role} accepts ${counted(some)} that the client has made: ${remedy}`);
@@ -77,6 +78,7 @@ export async function reportCredentials(
   for (const [role, some] of Map.groupBy(unowned, (each) => roleOf(run, each))) {
     if (role === skipped) continue;
     for (const each of some) list(run, each, "unowned");
+    report.undecided.add("unowned");
     const detail = `accepts ${counted(some)} without an owner: destroy those that the client may know, and take the others with -adopt-unowned-secret-ids`;
     report.review({ kind: "role", name: role, detail });
   }

@@ -20,6 +20,7 @@ export function loginsWithout({ issued }: Holdings, valid: ReadonlySet<string>):
 }
 
 export function reportLogins({ report }: Offboarding, { tokens, standing }: Holdings["issued"]): void {
+  if (tokens.length + standing.length > 0) report.undecided.add("own");
   for (const token of tokens) report.token(token, "live");
   if (tokens.length > 0) report.problems.add(`logins with secret IDs that the client has made are valid: ${REMEDY}`);
   for (const each of standing) {

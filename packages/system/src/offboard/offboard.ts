@@ -86,7 +86,8 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
       "It disables the entity or deletes the role, revokes tokens and leases, stops links and webhooks, and marks the " +
       'secrets that the client knows as due. "verdict" and "clean" answer whether the client cannot log in and nothing ' +
       'with its origin works, and "problems" has the reasons. They are also not positive while audit records are missing. "replace" and "review" are left to the operator, ' +
-      '"not_searched" names the gaps of these lists, and "open_items" counts all three. It covers the trash, and can be repeated.',
+      '"not_searched" names the gaps of these lists, and "open_items" counts all three. ' +
+      '"undecided_secret_ids" has "own" or "unowned" while such secret IDs are neither destroyed nor adopted. It covers the trash, and can be repeated.',
   });
 }
 

@@ -36,6 +36,8 @@ export class Report {
   /** Those of the gaps that are audit records which should be there. A report with any is never clean. */
   readonly lacking: Set<string> = new Set();
   readonly warnings: Set<string> = new Set();
+  /** The secret IDs on which the operator must decide: the client's own with their logins, and those without an owner. */
+  readonly undecided: Set<"own" | "unowned"> = new Set();
   /** The secrets besides the listed ones that the client could read. */
   readable: Readable = { count: 0, isComplete: true };
   readonly #within: Namespace;
@@ -137,6 +139,7 @@ export class Report {
       readable: { complete: this.readable.isComplete, count: this.readable.count },
       problems: [...this.problems, ...this.doubts],
       unchecked: since === "" ? UNCHECKED : `all before ${since}, ${UNCHECKED}`,
+      ...(this.undecided.size > 0 && { undecided_secret_ids: [...this.undecided] }),
       verdict,
     };
     const cut = lists.filter(([, { size }]) => size > ITEMS_MAX);

@@ -5,7 +5,7 @@ import type { Entity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import { clientSubjects, entitySubjects, pathSubject, roleSubject } from "@strongroom/core/token";
 import { invalid } from "@strongroom/logical";
-import type { Client } from "../access/client.ts";
+import { auditIdOf, type Client } from "../access/client.ts";
 import { authMountsOf, displayPrefixOf, ownFormerPaths, personOf } from "../access/login-names.ts";
 import { resolveClient } from "../access/resolve-client.ts";
 import type { Review } from "../access/review.ts";
@@ -35,7 +35,10 @@ export async function targetOf(review: Review, within: Namespace, name: string):
   const mounts = authMountsOf(review, namespace);
   const client = found.kind === "unknown" ? narrowed(found, [...mounts.values()]) : found;
   const base = { client, label: client.name, subjects: clientSubjects(client.names) };
-  if (client.kind === "token" || isBehindSeal(namespace)) return base;
+  // Many tokens may have one display name.
+  if (client.kind === "token")
+    return { ...base, label: `${client.entry.displayName} (${auditIdOf(review.services, client.name)})` };
+  if (isBehindSeal(namespace)) return base;
   if (client.kind === "entity") {
     const { entity } = client;
     const subjects = [...base.subjects, ...entitySubjects(entity)];

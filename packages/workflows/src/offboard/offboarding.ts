@@ -5,7 +5,8 @@ import type { OffboardingReport as Report } from "../responses.ts";
 const OF_OTHERS = ["stays", "unowned"];
 
 export function offboardedText({ client }: Report): string {
-  return `Ended: ${client.name} cannot log in, and nothing with its origin works.`;
+  const ended = client.kind === "token" ? `the token ${client.name} is revoked` : `${client.name} cannot log in`;
+  return `Ended: ${ended}, and nothing with its origin works.`;
 }
 
 /** Leaves out what the list "Review" shows. */

@@ -19,6 +19,7 @@ import { useWhileTrue } from "../../components/while-true.ts";
 import { PeriodSelect } from "../audit/coverage.tsx";
 import { type Entity, entityPath } from "../people/records.ts";
 import { ReportTables } from "./report.tsx";
+import { NO_CHOICE, SecretIdInputs, switchesOf } from "./secret-id-choice.tsx";
 
 const POLL_MS = 15_000;
 
@@ -69,7 +70,7 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
         <span className="muted">Reads searched:</span>
         <PeriodSelect since={since} onChange={search} />
         <div className="row end grow">
-          {shown && (shown.data.clean !== true || rotatableIn(shown.data) > 0) && (
+          {shown && hasWorkLeft(shown.data) && (
             <Run
               client={client}
               since={since}
@@ -120,6 +121,9 @@ function Verdict({ report }: { readonly report: Report }): ReactNode {
           {problems.map((problem) => (
             <p key={problem}>{problem}</p>
           ))}
+          {report.undecided_secret_ids?.includes("own") && (
+            <p>The dialog of the button below asks whether to destroy or to keep the secret IDs.</p>
+          )}
         </Notice>
       )}
       {clean !== undefined && due > 0 && (
@@ -129,6 +133,10 @@ function Verdict({ report }: { readonly report: Report }): ReactNode {
       )}
     </>
   );
+}
+
+function hasWorkLeft(report: Report): boolean {
+  return report.clean !== true || rotatableIn(report) > 0 || report.undecided_secret_ids !== undefined;
 }
 
 function rotatableIn({ secrets }: Report): number {
@@ -145,13 +153,15 @@ interface RunProps {
 function Run({ client, since, report, onResult }: RunProps): ReactNode {
   const [rotate, setRotate] = useState(false);
   const [self, setSelf] = useState(false);
+  const [secretIds, setSecretIds] = useState(NO_CHOICE);
   const path = `sys/offboard/${client}`;
   const { name } = report.client;
   const rotatable = rotatableIn(report);
   const isSelf = report.needs_self === true;
   if (!useRules().may(path, "update")) return null;
-  const body = { since, rotate, self };
-  const flags = [since && `-since=${since}`, rotate ? "-rotate" : "", self ? "-self" : ""].filter(Boolean);
+  const switches = [rotate ? "rotate" : "", self ? "self" : "", ...switchesOf(secretIds, report)].filter(Boolean);
+  const body = { since, ...Object.fromEntries(switches.map((each) => [each, true])) };
+  const flags = [...(since ? [`-since=${since}`] : []), ...switches.map((each) => `-${each.replaceAll("_", "-")}`)];
   return (
     <ActionButton
       dangerous
@@ -175,6 +185,7 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
           onChange={setRotate}
         />
       )}
+      <SecretIdInputs report={report} choice={secretIds} onChange={setSecretIds} />
       {isSelf && <LastAdministrator />}
       {isSelf && <Checkbox label="Go on, although this ends my own login" checked={self} onChange={setSelf} />}
     </ActionButton>
