@@ -213,6 +213,10 @@ describe("login with a second factor", () => {
       exit 2"
     `);
     expect(prompts(await logIn(true, "0", "1", "2"))).toEqual([2, 3]);
+    await site.write("identity/mfa/method/totp/admin-destroy", { method_id, entity_id: ann.id });
+    expect((await logIn(true)).err).toMatch(
+      /hidden\): This login needs an authenticator app, and you are not enrolled/,
+    );
   });
 });
 

@@ -161,6 +161,15 @@ describe("the login", () => {
     await sees("What tom can do.", "Nothing is shared with you yet.", "None yet.");
   });
 
+  it("asks a person who is not enrolled for no code, and says who can help", async () => {
+    const { id } = await site.person("una");
+    const { method_id } = await site.write("identity/mfa/method/totp", { issuer: "Bank" });
+    await site.write("identity/mfa/login-enforcement/una", { mfa_method_ids: [method_id], identity_entity_ids: [id] });
+    await logIn("una", "");
+    await sees("you are not enrolled. Ask an administrator");
+    expect(labels()).toEqual([]);
+  });
+
   it("does not spend a wrapping token unasked", async () => {
     const wrapped = wrapOf(
       await site.node.call("update", "auth/token/create", { body: { display_name: "new" }, wrapTtlSeconds: 600 }),

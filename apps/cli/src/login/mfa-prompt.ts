@@ -8,6 +8,7 @@ interface Method {
   readonly name?: string;
   readonly type: string;
   readonly uses_passcode: boolean;
+  readonly enrolled?: false;
 }
 
 interface Requirement {
@@ -31,7 +32,13 @@ export async function completeLogin(
   if (requirement == null) return body;
   const { mfa_request_id: id, mfa_constraints: constraints } = requirement;
   const methods = new Map<string, Method>();
-  for (const [name, { any }] of Object.entries(constraints)) {
+  for (const [name, { any: offered }] of Object.entries(constraints)) {
+    const any = offered.filter(({ enrolled }) => enrolled !== false);
+    if (any.length === 0 && offered.length > 0) {
+      throw new LocalError(
+        "This login needs an authenticator app, and you are not enrolled. Ask an administrator of Strongroom to enrol you.",
+      );
+    }
     const method =
       any.find((each) => methods.has(each.id) || known.has(each.id)) ??
       any.find((each) => each.uses_passcode) ??

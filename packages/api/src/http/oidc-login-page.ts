@@ -54,7 +54,10 @@ form.addEventListener("submit", async (event) => {
     const { auth } = await logIn(new FormData(form));
     if (auth.mfa_requirement) {
       const { mfa_request_id: id, mfa_constraints: constraints } = auth.mfa_requirement;
-      pending = { id, methods: Object.values(constraints).map(({ any }) => any[0].id) };
+      const methods = Object.values(constraints).map(({ any }) => any.find(({ enrolled }) => enrolled !== false)?.id);
+      if (methods.includes(undefined))
+        throw new Error("You are not enrolled for an authenticator app. Ask an administrator of Strongroom to enrol you.");
+      pending = { id, methods };
       document.querySelector("#password").hidden = true;
       document.querySelector("#factor").hidden = false;
       form.elements.code.required = true;

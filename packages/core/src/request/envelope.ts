@@ -51,10 +51,11 @@ function authJson(auth: AuthInfo): string {
 /** A login that needs a second factor. */
 function pendingJson({ requestId, constraints }: MfaRequirement): string {
   const any = Object.entries(constraints).map(([rule, methods]) => {
-    const options = methods.map(({ id, name, type, usesPasscode }) => ({
+    const options = methods.map(({ id, name, type, usesPasscode, lacksEnrolment }) => ({
       type,
       id,
       uses_passcode: usesPasscode,
+      ...(lacksEnrolment && { enrolled: false }),
       ...(name !== "" && { name }),
     }));
     return [rule, { any: options }] as const;

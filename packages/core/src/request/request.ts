@@ -144,6 +144,8 @@ interface MfaOption {
   readonly name: string;
   readonly type: string;
   readonly usesPasscode: boolean;
+  /** Set for a TOTP method for which the entity has no secret, so that no code can be right. */
+  readonly lacksEnrolment?: true;
 }
 
 export interface LeaseInfo {

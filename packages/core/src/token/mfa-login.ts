@@ -20,7 +20,7 @@ import type { Identities } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
 import { entityOfLogin } from "../identity/login-entity.ts";
 import { type Approvals, MfaQuestion } from "../identity/mfa/approvals.ts";
-import type { Passcodes, Requirements } from "../identity/mfa/mfa-store.ts";
+import type { MfaMethod, Passcodes, Requirements } from "../identity/mfa/mfa-store.ts";
 import { withIdentity } from "../identity/token-identity.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { AuthInfo, MfaRequirement } from "../request/request.ts";
@@ -116,7 +116,9 @@ function admit(
   const basis = { digest: roleDigest(tx, services, pending), seenMs };
   const start = services.tokens.loginEnds.start(tx, mount.uuid, grant.rolePath);
   identities.expiring.put(tx, id, { ...pending, basis, start });
-  return { auth: pendingAuth({ requestId: id, constraints: requirements }), warnings: [PENDING_WARNING] };
+  const isUsable = (method: MfaMethod): boolean =>
+    method.type !== "totp" || identities.mfa.secret(tx, method, entityId) !== undefined;
+  return { auth: pendingAuth({ requestId: id, constraints: requirements }, isUsable), warnings: [PENDING_WARNING] };
 }
 
 /** Completes a login. Throws `LogicalError` for an unknown, expired or outdated login. */
@@ -217,7 +219,10 @@ function codeInHeader(value: string): readonly [string, string] {
 }
 
 /** The response without a token. */
-function pendingAuth(wanted: { readonly requestId: string; readonly constraints: Requirements }): AuthInfo {
+function pendingAuth(
+  wanted: { readonly requestId: string; readonly constraints: Requirements },
+  isUsable: (method: MfaMethod) => boolean,
+): AuthInfo {
   const mfaRequirement: MfaRequirement = {
     requestId: wanted.requestId,
     constraints: Object.fromEntries(
@@ -228,6 +233,7 @@ function pendingAuth(wanted: { readonly requestId: string; readonly constraints:
           name: method.name,
           type: method.type,
           usesPasscode: method.type === "totp" || method.settings["use_passcode"] === true,
+          ...(!isUsable(method) && { lacksEnrolment: true as const }),
         })),
       ]),
     ),

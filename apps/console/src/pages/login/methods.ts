@@ -8,6 +8,8 @@ interface SecondFactor {
   readonly id: string;
   readonly type: string;
   readonly uses_passcode?: boolean;
+  /** Set for an authenticator app for which the person has no secret. */
+  readonly enrolled?: false;
 }
 
 export interface MfaRequirement {

@@ -22,7 +22,10 @@ const NAMES: Readonly<Record<string, string>> = {
 export function SecondFactors({ requirement, accept, onCancel }: SecondFactorsProps): ReactNode {
   const [choices, setChoices] = useState<Readonly<Record<string, string>>>({});
   const [codes, setCodes] = useState<Readonly<Record<string, string>>>({});
-  const constraints = Object.entries(requirement.mfa_constraints).flatMap(([name, { any }]) => {
+  const usable = Object.entries(requirement.mfa_constraints).map(
+    ([name, { any }]) => [name, any.filter(({ enrolled }) => enrolled !== false)] as const,
+  );
+  const constraints = usable.flatMap(([name, any]) => {
     const method = any.find(({ id }) => id === choices[name]) ?? any[0];
     return method === undefined ? [] : [{ name, any, method }];
   });
@@ -33,6 +36,17 @@ export function SecondFactors({ requirement, accept, onCancel }: SecondFactorsPr
     },
   });
 
+  if (constraints.length < usable.length) {
+    return (
+      <div className="stack">
+        <Notice tone="warn">
+          This login needs an authenticator app, and you are not enrolled. Ask an administrator of Strongroom to press
+          Enrol on your page under People.
+        </Notice>
+        <Button onClick={onCancel}>Start again</Button>
+      </div>
+    );
+  }
   return (
     <Form onSubmit={validation.mutate}>
       {constraints.map(({ name, any, method: { id, type, uses_passcode: usesCode } }, index) => {
