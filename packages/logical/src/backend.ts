@@ -299,6 +299,8 @@ export interface Backend {
    * and its failed leases are tried again as soon as one of them succeeds. Without this hook, a mount has one lane.
    */
   laneOf?(lease: HeldLease): string;
+  /** Names the user that a lease stands for in the other system. A lookup of the lease shows it, so it must be no secret. */
+  usernameOf?(lease: Pick<HeldLease, "internal">): string;
   /**
    * Changes the rows that a lease stands for, in the command that ends it. For an engine without `revoke`, whose leases
    * have no effect outside of its storage.

@@ -190,6 +190,13 @@ export class LeaseManager implements LeaseStore {
     return found;
   }
 
+  /** Returns the user that the lease stands for in another system, if its engine names one. */
+  usernameOf(tx: Transaction, { ref, entry }: FoundLease): string | undefined {
+    const { mounts, internals } = this.#parts;
+    const backend = mounts.table(tx, "read").byUuid.get(ref.mountUuid)?.backend;
+    return backend?.usernameOf?.({ internal: internals.decrypt(tx, ref, entry.internal) });
+  }
+
   /** True if a move has brought the lease, and the old server still renews and revokes it. Guarded. */
   awaitsCutOver(tx: Transaction, { isDormant, move = "" }: LeaseEntry): boolean {
     return isDormant === true && stateOfImport(this.#parts.barrier, tx, move) !== "cut-over";

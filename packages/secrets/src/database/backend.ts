@@ -7,7 +7,7 @@ import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { RETIRED } from "./connection-account.ts";
 import { Connections } from "./connections.ts";
 import { currentPassword, EXPOSED_PASSWORD } from "./exposed-password.ts";
-import { connectionOf, extendUser, MOVED_USERS, renewGrant, revokeUser } from "./leased-user.ts";
+import { connectionOf, extendUser, MOVED_USERS, renewGrant, revokeUser, usernameOf } from "./leased-user.ts";
 import { pathConfig, pathConfigList } from "./path-config.ts";
 import { pathCreds } from "./path-creds.ts";
 import { pathReload, pathReset } from "./path-reset.ts";
@@ -50,6 +50,7 @@ function createBackend(): Backend {
     extend: (context, lease) => extendUser(context, lease, connections),
     revoke: (context, lease) => revokeUser(context, lease, connections),
     laneOf: connectionOf,
+    usernameOf,
     exposures: exposureHooks(EXPOSED_PASSWORD),
     lastingSessions:
       "open sessions stay on replicas, and for static roles until their next rotation: end them in the database",

@@ -84,7 +84,7 @@ export function writeConnection(
 /** Throws `LogicalError` unless the connection may be used for the role. */
 export function requireAllowed(row: ConnectionRow, role: string): void {
   if (row.allowedRoles.some((pattern) => matchesGlob(pattern, role))) return;
-  throw refused(`${JSON.stringify(role)} is not an allowed role`);
+  throw refused(`${JSON.stringify(role)} is not an allowed role: add it to allowed_roles of its connection`);
 }
 
 /** Throws `LogicalError` if the driver refuses the settings. */

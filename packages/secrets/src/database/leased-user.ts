@@ -93,6 +93,10 @@ export function connectionOf({ internal }: Pick<HeldLease, "internal">): string 
   return (internal as LeasedUser).connection;
 }
 
+export function usernameOf({ internal }: Pick<HeldLease, "internal">): string {
+  return (internal as LeasedUser).username;
+}
+
 export async function extendUser(
   context: EngineTransactions,
   lease: HeldLease,

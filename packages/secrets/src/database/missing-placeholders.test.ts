@@ -22,6 +22,15 @@ async function open(plugin: string, settings: object) {
 
 const POSTGRES = { connection_url: "postgresql://{{username}}:{{password}}@127.0.0.1:1/shop" };
 
+describe("a role that its connection does not allow", () => {
+  it("is stored with a warning that names the setting", async () => {
+    const { mount } = await open("postgresql", { ...POSTGRES, allowed_roles: "first" });
+    const save = async (name: string) => (await mount.ask(`POST roles/${name}`, { db_name: "db" })).warnings;
+    expect(await save("first")).toEqual([]);
+    expect(await save("second")).toEqual([expect.stringContaining("add it to allowed_roles of its connection")]);
+  });
+});
+
 describe("statements without a placeholder", () => {
   it.each([
     ["CREATE USER shop PASSWORD 'fixed'", "password", ["name", "password"]],

@@ -8,10 +8,11 @@ import {
   nameTaken,
   type PathDefinition,
   type RequestContext,
+  warningsOf,
   withWarnings,
 } from "@strongroom/logical";
 import { VERIFY_LOGIN } from "../common/verify-login.ts";
-import { CONNECTIONS } from "./connection-row.ts";
+import { CONNECTIONS, requireAllowed } from "./connection-row.ts";
 import { PASSWORD } from "./credential-config.ts";
 import {
   CREDENTIAL_CONFIG,
@@ -116,7 +117,11 @@ function save({ storage }: RequestContext, fields: Fields<typeof FIELDS>): Logic
   const row = CONNECTIONS.read(storage, role.connection);
   if (row !== undefined) requireSupported(row, role.credential);
   ROLES.write(storage, name, role);
-  return withWarnings({ kind: "empty" }, row ? creationWarnings(row, role.creation, role.credential.type) : []);
+  if (row === undefined) return { kind: "empty" };
+  return withWarnings({ kind: "empty" }, [
+    ...warningsOf("Requests for a user", () => requireAllowed(row, name)),
+    ...creationWarnings(row, role.creation, role.credential.type),
+  ]);
 }
 
 function shown(role: RoleRow) {

@@ -152,7 +152,10 @@ describe("creds", () => {
 
   it("refuses roles that the connection does not allow", async () => {
     await mount.ask("POST roles/other", { db_name: "postgres-prod", creation_statements: CREATION });
-    expect(await mount.ask("GET creds/other")).toMatchObject({ status: 400, error: '"other" is not an allowed role' });
+    expect(await mount.ask("GET creds/other")).toMatchObject({
+      status: 400,
+      error: '"other" is not an allowed role: add it to allowed_roles of its connection',
+    });
     expect(await mount.ask("GET creds/nothing")).toMatchObject({ status: 400, error: "unknown role: nothing" });
   });
 });

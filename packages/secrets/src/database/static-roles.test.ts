@@ -102,8 +102,12 @@ describe("a static role", () => {
 
   it("is neither read nor rotated once its connection no longer allows it", async () => {
     await write("config/main", connection({ allowed_roles: "other" }));
-    expect((await mount.ask("GET static-creds/app")).error).toBe('"app" is not an allowed role');
-    expect(await refusal("rotate-role/app")).toBe('"app" is not an allowed role');
+    expect((await mount.ask("GET static-creds/app")).error).toBe(
+      '"app" is not an allowed role: add it to allowed_roles of its connection',
+    );
+    expect(await refusal("rotate-role/app")).toBe(
+      '"app" is not an allowed role: add it to allowed_roles of its connection',
+    );
     change({ rotation: OPEN });
     expect(await refusal("rotate-role/app")).toContain('database connection "main"');
     await mount.ask("DELETE config/main");

@@ -25,7 +25,8 @@ export function leasesLookupPath(services: Services): SystemPath {
         handler: ({ transaction, nowMs }, fields) => {
           const found = leases.manager.find(transaction, leaseIdOf(undefined, fields.get("lease_id")), "write");
           if (found === undefined) throw unknownLease();
-          return { kind: "data", data: leaseBody(found, nowMs) };
+          const username = leases.manager.usernameOf(transaction, found);
+          return { kind: "data", data: { ...leaseBody(found, nowMs), ...(username !== undefined && { username }) } };
         },
       },
       list: {
@@ -38,7 +39,7 @@ export function leasesLookupPath(services: Services): SystemPath {
     },
     synopsis: "Look up a lease.",
     description:
-      "A lease that has ended but is not fully revoked has a state: revoking, or irrevocable after too many failures.",
+      "A lease that has ended but is not fully revoked has a state: revoking, or irrevocable after too many failures. That of a database user has its username.",
   });
 }
 

@@ -31,6 +31,7 @@ interface Lease {
   readonly last_renewal: string | null;
   readonly renewable: boolean;
   readonly state?: string;
+  readonly username?: string;
 }
 
 /** `path` is a lease's ID, or a prefix that ends in a slash. */
@@ -106,6 +107,7 @@ function LeaseFacts({ id }: { readonly id: string }): ReactNode {
             <Facts
               facts={{
                 ID: <code>{id}</code>,
+                User: lease.username && <code>{lease.username}</code>,
                 State: <Badge tone={lease.state ? "warn" : "good"}>{lease.state ?? "live"}</Badge>,
                 Issued: <Ago time={lease.issue_time} />,
                 Renewed: lease.last_renewal && <Ago time={lease.last_renewal} />,
