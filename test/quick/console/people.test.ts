@@ -308,6 +308,8 @@ describe("second factors", () => {
     await press("Add enforcement");
     await fill({ Name: "all" });
     await pick("Methods", "Shop");
+    await press("Save");
+    await sees("The enforcement would apply to nobody. Choose a group,");
     await pick("People", "tom");
     await pick("Logins", "auth/userpass/");
     await confirm("Save");
@@ -345,5 +347,23 @@ describe("second factors", () => {
     await fill({ "Type Shop to confirm": "Shop" });
     await confirm("Delete");
     await sees("Add a method first.");
+  });
+});
+
+describe("an application whose role has ended", () => {
+  it("leaves the list of people, and only a search finds it", async () => {
+    await site.write("sys/auth/apps", { type: "approle" });
+    for (const name of ["ended", "living"]) {
+      const role = `auth/apps/role/${name}`;
+      await site.write(role, { token_ttl: "1h" });
+      const body = { ...(await site.read(`${role}/role-id`)), ...(await site.write(`${role}/secret-id`)) };
+      await site.call("update", "auth/apps/login", { token: null, body });
+    }
+    await site.call("delete", "auth/apps/role/ended");
+    const applications = () => rows("People")().filter((row) => row.startsWith("auth/apps/"));
+    await site.open("people");
+    await shows(applications, ["auth/apps/role/living"]);
+    await fill({ "Search people": "apps" });
+    await shows(applications, ["auth/apps/role/ended no longer logs in", "auth/apps/role/living"]);
   });
 });

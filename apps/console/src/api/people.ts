@@ -13,6 +13,8 @@ export interface Person {
   readonly logins: readonly string[];
   readonly entityName: string;
   readonly isDisabled: boolean;
+  /** True for an application whose role is deleted or has another role ID, so that no login leads to it. */
+  readonly hasEnded: boolean;
 }
 
 export interface ListedGroup {
@@ -27,6 +29,7 @@ interface BriefEntity {
   readonly name: string;
   readonly logins?: readonly string[];
   readonly disabled?: boolean;
+  readonly role_ended?: boolean;
 }
 
 type BriefGroup = Pick<ListedGroup, "name" | "alias"> & { readonly num_member_entities: number };
@@ -90,12 +93,13 @@ class Directory<Info, T extends { readonly id: string }> {
 
 export const PEOPLE: Directory<BriefEntity, Person> = new Directory(
   PEOPLE_LIST,
-  (id, { name, logins = [], disabled = false }) => ({
+  (id, { name, logins = [], disabled = false, role_ended: hasEnded = false }) => ({
     id,
     name: shownName(name, logins[0]),
     logins,
     entityName: name,
     isDisabled: disabled,
+    hasEnded,
   }),
 );
 

@@ -11,6 +11,11 @@ export function asOffboarded<Entity extends { readonly metadata?: object }>(enti
   return { ...entity, disabled: true, metadata: { ...entity.metadata, [OFFBOARDED]: "true" } };
 }
 
+export function withoutOffboardedMark<Value>(metadata: Readonly<Record<string, Value>>): Record<string, Value> {
+  const { [OFFBOARDED]: _mark, ...others } = metadata;
+  return others;
+}
+
 export const IMPORTED_FROM = {
   type: "string",
   // It is kept only when an object is created.

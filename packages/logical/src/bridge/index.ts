@@ -9,6 +9,7 @@ export {
   importedFrom,
   isOffboarded,
   OFFBOARDED,
+  withoutOffboardedMark,
 } from "./imported-from.ts";
 export { IMPORTED_ID, importedId, isImportableId } from "./imported-id.ts";
 export {

@@ -40,7 +40,8 @@ const MATCH_BYTES = 256;
 
 export const ENTITY_LIST_FIELDS: BriefFields = briefFields({
   plural: "entities",
-  brief: "Sort by name, and describe each entity only by its name, its login names and whether it is disabled.",
+  brief:
+    "Sort by name, and describe each entity only by its name, its login names, and whether it is disabled or its AppRole has ended.",
   searched: "names and login names",
 });
 

@@ -1,6 +1,6 @@
 /** How entities and groups are named and described in their lists. */
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import type { Entity, Group } from "@strongroom/core/identity";
+import type { Alias, Entity, Group } from "@strongroom/core/identity";
 import { authMountsOf, loginNamesOf, personOf } from "../access/login-names.ts";
 import type { BriefSource } from "./brief-list.ts";
 import { briefAlias } from "./identity-body.ts";
@@ -12,6 +12,14 @@ const GENERATED_GROUP_NAME = /^group_[0-9a-f]{8}(?:\.[0-9A-Za-z]{1,16})?$/;
 export function entitySource(services: Services, { transaction: tx, namespace }: SystemContext): BriefSource<Entity> {
   const { entities } = services.identities;
   const mounts = authMountsOf({ services, tx }, namespace);
+  // Such an alias is the credential of one role, and no other role can have it.
+  const hasLostRole = ({ mountAccessor, name, metadata }: Alias): boolean => {
+    const mount = mounts.get(mountAccessor);
+    const shown = mount?.backend.aliasShownAs;
+    const role = shown && metadata[shown.key];
+    if (mount === undefined || shown === undefined || role === undefined) return false;
+    return mount.backend.loginRole?.(services.mounts.storage(tx, mount), shown.folder + role)?.alias?.name !== name;
+  };
   return {
     plural: "entities",
     get: (id) => entities.get(tx, id),
@@ -23,6 +31,10 @@ export function entitySource(services: Services, { transaction: tx, namespace }:
       logins: loginNamesOf(mounts, entity),
       name: entity.name,
     }),
+    async details(id) {
+      const aliases = entities.get(tx, id)?.aliases ?? [];
+      return aliases.length > 0 && aliases.every(hasLostRole) ? { role_ended: true } : {};
+    },
   };
 }
 

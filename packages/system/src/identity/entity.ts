@@ -13,6 +13,7 @@ import {
   refused,
   withWarnings,
 } from "@strongroom/logical";
+import { withoutOffboardedMark } from "@strongroom/logical/bridge";
 import { briefList, ENTITY_LIST_FIELDS, isBrief } from "./brief-list.ts";
 import { entitySource } from "./brief-sources.ts";
 import { differsFrom, entityDigest, requireCas } from "./check-and-set.ts";
@@ -230,12 +231,16 @@ async function write(
     lastUpdateTimeMs: time,
   };
   const [metadata, policies] = [settings.get("metadata"), settings.get("policies")];
+  const disabled = settings.get("disabled") ?? before.disabled;
+  // An enabled entity of an earlier release may have the mark, which must not turn a later disabling into an offboarding.
+  const stored = before.disabled ? before.metadata : withoutOffboardedMark(before.metadata);
+  const wanted = metadata === undefined ? stored : metadataOf(metadata);
   const entity: Entity = {
     ...before,
     name: name === "" ? before.name : name,
-    metadata: metadata === undefined ? before.metadata : metadataOf(metadata),
+    metadata: disabled ? wanted : withoutOffboardedMark(wanted),
     policies: policies === undefined ? before.policies : policiesOf(policies),
-    disabled: settings.get("disabled") ?? before.disabled,
+    disabled,
     lastUpdateTimeMs: time,
   };
   entities.save(transaction, known, entity);

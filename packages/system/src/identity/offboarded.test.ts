@@ -115,6 +115,14 @@ describe("the login of an offboarded person", () => {
     await logIn();
   });
 
+  it("has no mark once its entity is enabled, so a later disabling is no offboarding", async () => {
+    await cluster.write(entity(), { disabled: false });
+    expect(await cluster.read(entity())).not.toHaveProperty("metadata.strongroom_offboarded");
+    await cluster.write(entity(), { disabled: true });
+    await deleteEntity();
+    await expect(logIn()).resolves.toBeDefined();
+  });
+
   it("works after the entity was enabled and then deleted", async () => {
     await cluster.write(entity(), { disabled: false });
     await deleteEntity();

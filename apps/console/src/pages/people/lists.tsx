@@ -32,9 +32,14 @@ const GROUP_TYPES = { internal: "Chosen here", external: "From a directory" };
 
 export function PeopleList(): ReactNode {
   const { may, maySome } = useRules();
-  const pages = usePages(["people"], (asked, signal) => PEOPLE.find(asked, { signal }), {
-    enabled: may(PEOPLE_LIST, "list"),
-  });
+  // A search also finds an application that has ended, for its activity.
+  const pages = usePages(
+    ["people"],
+    (asked, signal) => PEOPLE.find(asked, { signal, shows: ({ hasEnded }) => !hasEnded || asked.text !== "" }),
+    {
+      enabled: may(PEOPLE_LIST, "list"),
+    },
+  );
   const loadNames = async (text: string) =>
     (await PEOPLE.find({ ...FIRST_PAGE, text })).items.map((each) => each.entityName);
   const invite = maySome(`${INVITATIONS}{name}`, "update") && (
@@ -68,6 +73,7 @@ export function PeopleList(): ReactNode {
           <>
             <span className="muted small clipped grow">{otherLogins(person)}</span>
             {person.isDisabled && <Badge tone="warn">disabled</Badge>}
+            {person.hasEnded && <Badge>no longer logs in</Badge>}
           </>
         )}
         action={

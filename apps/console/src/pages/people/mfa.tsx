@@ -27,6 +27,8 @@ const NO_LISTS = {
   identity_entity_ids: [] as readonly string[],
 };
 
+const SUBJECTS = ["auth_method_accessors", "auth_method_types", "identity_group_ids", "identity_entity_ids"] as const;
+
 type ListName = keyof typeof NO_LISTS;
 type Enforcement = typeof NO_LISTS & {
   readonly name: string;
@@ -139,12 +141,17 @@ function EnforcementDialog({ stored, onClose }: Closable & { readonly stored?: E
     if (may(path, "read") && (await orMissing(read(path)))) throw new Error(NAME_TAKEN);
     await create(path, edit(shown));
   };
+  const save = async (): Promise<void> => {
+    if (SUBJECTS.every((name) => wanted[name].length === 0))
+      throw new Error("The enforcement would apply to nobody. Choose a group, a person, a login or a type of logins.");
+    await (stored ? change(path, edit) : add());
+  };
   return (
     <ActionDialog
       verb="Save"
       title={stored ? `Edit ${stored.name}` : "Add an enforcement"}
       command={stored ? changeCommand(path, stored, edit) : wanted.name ? createCommand(path, edit(shown)) : []}
-      run={stored ? () => change(path, edit) : add}
+      run={save}
       onClose={onClose}
     >
       {!stored && (
