@@ -131,7 +131,9 @@ describe("a PKI mount", () => {
     await confirm("Revoke");
     await shows(() => listed()[1], "www.example.com example.com | revoked | Root, Inc | TIME to TIME");
     await press("Issuers");
-    await shows(rows("Issuers"), ["root | default"]);
+    await shows(rows("Issuers"), ["root | default CRL"]);
+    await press("Download the CRL of root");
+    await shows(() => downloads.get("root.crl"), expect.stringMatching(/^-----BEGIN X509 CRL-----\n/));
     await press("Download root");
     await shows(() => downloads.get("root.crt"), expect.stringMatching(/^-----BEGIN CERTIFICATE-----\n/));
   });

@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { serve } from "@strongroom/network/testing";
 import { bodyOf } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -50,6 +51,13 @@ describe("the set-up", () => {
       "Enable the pki engine at pki/ was there already",
       "Raise the mount's longest lifetime to 1 year",
     ]);
+    expect(steps()).toContainEqual(expect.stringContaining("Create the role shop.example, only for EC keys"));
+    await press("Certificate");
+    const { raw } = new X509Certificate((await downloads.get("www.shop.example.crt")) ?? "");
+    const [named = ""] = /http:[\w/.:-]+\/crl\/der/.exec(raw.toString("latin1")) ?? [];
+    expect(named).toContain(`${site.address}/v1/pki/issuer/`);
+    await press("Download the CRL of ca");
+    await shows(() => downloads.get("ca.crl"), expect.stringContaining("X509 CRL"));
     await press("Private key");
     expect(await downloads.get("www.shop.example.key")).toContain("PRIVATE KEY");
     expect(await site.read("pki/roles/shop.example")).toMatchObject({ allow_subdomains: true, allow_localhost: false });

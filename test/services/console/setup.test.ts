@@ -3,19 +3,23 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { BucketStore } from "@strongroom/backup";
+import { SEAWEED_KEYS, seaweedBucket, seaweedIsReady } from "@strongroom/backup/testing";
 import { GoogleServer } from "@strongroom/cloud/testing";
-import { SERVICE_PASSWORD, temporaryDirectory } from "@strongroom/network/testing";
+import { SERVICE_PASSWORD, Service, temporaryDirectory } from "@strongroom/network/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import type { Locator, Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { startProvider } from "../../quick/logins/oidc-provider.ts";
+import { StoreProxy } from "../../support/store-proxy.ts";
 import { PASSWORD, Slapd, SUFFIX } from "../directory/slapd.ts";
 import { STRONGROOM } from "../guarantees/server-process.ts";
-import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
+import { browsers, button, confirm, inspect, link, logIn, PHONE, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
 const postgres = new Postgres();
 const slapd = new Slapd([]);
+const seaweed = new Service("seaweedfs", seaweedIsReady);
 const newPage = browsers();
 const nodes = consoleCluster(1, async ({ api }) => {
   await api("POST", "sys/policies/acl/app", { policy: 'path "secret/data/app" { capabilities = ["read"] }' });
@@ -114,6 +118,8 @@ describe("an administrator", () => {
     const days = ({ validFromDate: from, validToDate: to }: X509Certificate) => Math.round((+to - +from) / 86_400_000);
     expect(days(root)).toBe(3653);
     expect(await page.content()).not.toMatch("PRIVATE KEY");
+    const [crl = ""] = /https:[\w/.:-]+\/crl\/der/.exec(leaf.raw.toString("latin1")) ?? [];
+    expect((await page.request.get(crl)).headers()["content-type"]).toBe("application/pkix-crl");
 
     expect(await runCommands(page)).toMatch("PRIVATE KEY");
     expect((await api("GET", "copy/pki/roles/shop.test")).data).toEqual((await api("GET", "pki/roles/shop.test")).data);
@@ -195,6 +201,9 @@ describe("an administrator", () => {
     await inspect(page, "setup-database");
     await postgres.query("GRANT SELECT ON wages TO keeper WITH GRANT OPTION");
     expect(await api("GET", "database/creds/postgres-read")).toHaveProperty("warnings", null);
+    const leased = JSON.parse((await api("GET", "database/creds/postgres-read")).text);
+    await page.goto(nodes.url(`engines/sys/leases/${leased.lease_id}`));
+    expect(await fact(page, "User")).toBe(leased.data.username);
   });
 
   it("gives a directory's group its policies, and the commands do the same", async () => {
@@ -279,6 +288,47 @@ describe("an administrator", () => {
     await field(page, "Type main to confirm").fill("main");
     await confirm(page, "Delete");
     await sees(page, "No backup is scheduled");
+  });
+
+  it("backs up to an S3 server that hangs at first, and edits the schedule without its secret key", async () => {
+    const proxy = new StoreProxy(() => seaweed.port);
+    await proxy.listen();
+    onTestFinished(() => proxy.close());
+    proxy.fault = () => "hang";
+    const page = await start("Backup schedule", {
+      Bucket: "backups",
+      "Access key ID": SEAWEED_KEYS.accessKey,
+      "Secret access key": SEAWEED_KEYS.secretKey,
+    });
+    await page.getByText("More options").click();
+    await answer(page, { Endpoint: String(proxy.location("")["aws_s3_endpoint"]), "Name of the schedule": "bucket" });
+    await button(page, "Set up and test").click();
+    await sees(page.getByRole("alert"), "does not answer in time");
+    // The requests that hang stay open.
+    proxy.fault = () => undefined;
+    await button(page, "Try again").click();
+    await sees(page, "The first backup is saved and verified.");
+    const store = new BucketStore({ ...(await seaweedBucket(seaweed.port, "backups")), pathPrefix: "strongroom" });
+    const files = await store.list("vault-snapshot", AbortSignal.timeout(30_000));
+    expect(files.map(({ name }) => name)).toContain((await fact(page, "File")).split("/").at(-1));
+
+    await link(page, "The list of schedules").click();
+    await link(page, "Edit").click();
+    await answer(page, { retain: "7", path_prefix: "moved" });
+    await button(page, "Save").click();
+    await sees(page, "Saved.");
+    await inspect(page, "backup-schedule");
+    await link(page, "Backup schedules").click();
+    await sees(page, "every 1h, keeps 7");
+    await sees(page, "/backups/moved/");
+    await nodes.cluster.request(0, { method: "DELETE", path: "sys/storage/raft/snapshot-auto/config/bucket" });
+  });
+
+  it("has room to search for people on a phone", async () => {
+    const page = await open("People");
+    await page.setViewportSize(PHONE);
+    await button(page, "New person").waitFor();
+    expect((await field(page, "Search people").boundingBox())?.width).toBeGreaterThan(150);
   });
 
   it("mirrors a cloud vault, after correcting the prefix", async () => {

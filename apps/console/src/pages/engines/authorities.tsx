@@ -10,7 +10,7 @@ import { MayLink } from "../../components/may-link.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import type { CollectionProps } from "../../forms/collection.tsx";
-import { DownloadCertificate } from "./certificates.tsx";
+import { DownloadCertificate, DownloadCrl } from "./certificates.tsx";
 
 interface Info {
   readonly issuer_name?: string;
@@ -51,6 +51,7 @@ export function Authorities({ collection, href }: CollectionProps): ReactNode {
                     {isDefault && <Badge tone="info">default</Badge>}
                     {revoked && <Badge tone="bad">revoked</Badge>}
                     {areIssuers && <DownloadCertificate path={`${prefix}${id}/json`} name={name} />}
+                    {areIssuers && <DownloadCrl path={prefix + id} name={name} />}
                   </>
                 ),
               }}

@@ -171,6 +171,21 @@ export function DownloadCertificate({ path, name }: { readonly path: string; rea
   );
 }
 
+/** `path` is that of an issuer. */
+export function DownloadCrl({ path, name }: { readonly path: string; readonly name: string }): ReactNode {
+  const { mutate, isPending, error } = useAction(async () =>
+    download(`${name}.crl`, (await read<{ crl: string }>(`${path}/crl`)).crl.trimEnd()),
+  );
+  return (
+    <>
+      <Button icon={Download} label={`Download the CRL of ${name}`} busy={isPending} onClick={() => mutate()}>
+        CRL
+      </Button>
+      <Failure error={error} />
+    </>
+  );
+}
+
 function Revoke({ mountPath, certificate }: { mountPath: string; certificate: Certificate }): ReactNode {
   const [path, { serial }] = [`${mountPath}revoke`, certificate];
   return (

@@ -1,9 +1,10 @@
 /** The backup schedules, each with the outcome of its last run. */
-import { Archive, Trash2 } from "lucide-react";
+import { Archive, Pencil, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import { useList, useRead } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
+import { LinkButton } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
@@ -78,6 +79,9 @@ function Schedule({ name }: { readonly name: string }): ReactNode {
         >
           <p>The backup counts towards those that the schedule keeps. This page shows it once it is verified.</p>
         </ActionButton>
+      )}
+      {allows(path, "update") && allows(path, "read") && (
+        <LinkButton href={`/setup/backups/${name}`} icon={Pencil} text="Edit" />
       )}
       {allows(path, "delete") && (
         <DeleteButton path={path} icon={Trash2} title={`Delete the schedule ${name}?`} typed={name}>

@@ -55,6 +55,7 @@ export const ENTRIES: readonly Entry[] = [
     needs: (mount) => [
       [`sys/mounts/${mount}tune`, "read"],
       [`${mount}root/generate/internal`, "update"],
+      ...toCreate(`${mount}config/urls`),
       ...toCreate(`${mount}roles/{name}`),
       [`${mount}issue/{name}`, "update"],
     ],

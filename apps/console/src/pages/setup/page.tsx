@@ -22,6 +22,7 @@ import { database } from "./recipes/database.tsx";
 import { ldap } from "./recipes/ldap.ts";
 import { link } from "./recipes/link.tsx";
 import { oidc } from "./recipes/oidc.tsx";
+import { ScheduleForm } from "./schedule-form.tsx";
 
 const RECIPES: Readonly<Record<SetupName, Recipe>> = { ca, database, oidc, ldap, approle, backup, link };
 
@@ -35,6 +36,8 @@ export default function SetupPage({ path }: SectionProps): ReactNode {
   if (chosen !== undefined) return <RecipePage key={path} setup={chosen} />;
 
   const { hasBackups, linked } = listsOf({ ...rules, mounts, isRoot });
+  const schedule = /^backups\/([^/]+)$/.exec(path)?.[1];
+  if (hasBackups && schedule !== undefined) return <ScheduleForm key={schedule} name={schedule} />;
   const views = [
     ...(setups.length > 0 ? [{ text: "New", href: "/setup", content: <Catalog setups={setups} /> }] : []),
     ...(hasBackups ? [{ text: "Backup schedules", href: "/setup/backups", content: <Backups /> }] : []),

@@ -1,5 +1,6 @@
 /** A root CA, a role for one domain, and the first certificate. */
 import { Link } from "wouter";
+import { currentNamespace } from "../../../api/location.ts";
 import { encodePath } from "../../../api/paths.ts";
 import { read, write } from "../../../api/request.ts";
 import { DownloadButton } from "../../../components/download.tsx";
@@ -7,11 +8,12 @@ import { Facts } from "../../../components/layout.tsx";
 import { MayLink } from "../../../components/may-link.tsx";
 import { Notice } from "../../../components/states.tsx";
 import { Moment } from "../../../components/time.tsx";
+import { DownloadCrl } from "../../engines/certificates.tsx";
 import { isEmpty } from "../emptiness.ts";
 import { findMount, MOUNT_QUESTION, mountName, mountStep } from "../mount-step.ts";
-import { type Answers, type Recipe, shell } from "../recipe.ts";
+import { type Answers, type Recipe, type Step, shell } from "../recipe.ts";
 
-type Name = "name" | "years" | "domain" | "host" | "mount";
+type Name = "name" | "years" | "domain" | "host" | "keys" | "address" | "mount";
 
 interface Issued {
   readonly certificate: string;
@@ -23,9 +25,20 @@ interface Issued {
 
 const HOST = { pattern: String.raw`[A-Za-z0-9][A-Za-z0-9.\-]*`, title: "A name such as example.com" };
 
+const ADDRESS = { pattern: String.raw`https?://[^\s,]+`, title: "An address such as http://pki.example.com" };
+const KEYS: Readonly<Record<string, string>> = { ec: "EC", rsa: "RSA" };
+
 export const ca: Recipe<Name> = {
   lead: "Creates a root CA whose key never leaves the cluster, and issues its first certificate.",
-  initial: ({ mount }) => ({ name: "", years: "10", domain: "", host: "", mount: mountName(mount) }),
+  initial: ({ mount }) => ({
+    name: "",
+    years: "10",
+    domain: "",
+    host: "",
+    keys: "ec",
+    address: location.origin,
+    mount: mountName(mount),
+  }),
   questions: (answers) => [
     { name: "name", label: "Name of the CA", placeholder: "Example Root CA" },
     { name: "years", label: "Valid for", options: { 1: "1 year", 5: "5 years", 10: "10 years", 20: "20 years" } },
@@ -42,10 +55,24 @@ export const ca: Recipe<Name> = {
       placeholder: hostOf({ ...answers, host: "" }),
       isOptional: true,
     },
+    {
+      name: "keys",
+      label: "Keys of the certificates",
+      hint: "The role creates such keys, and signs no request with another kind.",
+      options: KEYS,
+      isFolded: true,
+    },
+    {
+      name: "address",
+      label: "Address for the CRL",
+      hint: "Each certificate tells its clients to fetch the CRL from the cluster at this address.",
+      format: ADDRESS,
+      isFolded: true,
+    },
     MOUNT_QUESTION,
   ],
   steps(answers) {
-    const { name, years, domain, mount } = answers;
+    const { name, years, domain, keys, mount } = answers;
     // Leap days count, so that the CA does not end before its anniversary.
     const hours = Math.ceil(Number(years) * 365.25) * 24;
     const [ttl, span] = [`${hours}h`, years === "1" ? "1 year" : `${years} years`];
@@ -72,8 +99,9 @@ export const ca: Recipe<Name> = {
             ? "absent"
             : { taken: `The mount ${mount}/ has a CA already. Choose another mount path under More options.` },
       },
+      crlStep(answers),
       {
-        title: `Create the role ${roleOf(answers)}: certificates last 30 days, or up to 90 on request`,
+        title: `Create the role ${roleOf(answers)}, only for ${KEYS[keys]} keys: certificates last 30 days, or up to 90 on request`,
         path: `${mount}/roles/${roleOf(answers)}`,
         body: {
           allowed_domains: domain,
@@ -81,7 +109,7 @@ export const ca: Recipe<Name> = {
           allow_subdomains: true,
           allow_localhost: false,
           allow_ip_sans: false,
-          key_type: "ec",
+          key_type: keys,
           ttl: "720h",
           max_ttl: "2160h",
         },
@@ -111,6 +139,7 @@ export const ca: Recipe<Name> = {
               <DownloadButton file={`${host}.crt`} text={issued.certificate} label="Certificate" />
               <DownloadButton file={`${host}.key`} text={issued.private_key} label="Private key" />
               <DownloadButton file="ca.crt" text={issued.issuing_ca} label="CA certificate" />
+              <DownloadCrl path={`${mount}/issuer/root`} name="ca" />
             </div>
             <p>
               Clients must trust the CA certificate. <Link href={home}>Issue more certificates</Link>, or look at{" "}
@@ -126,6 +155,21 @@ export const ca: Recipe<Name> = {
     };
   },
 };
+
+/** The address names the issuer, so it stays right when the mount gets its next one. */
+function crlStep({ address, mount }: Answers<Name>): Step {
+  const path = `${mount}/config/urls`;
+  const home = [address.replace(/\/$/, ""), "v1", currentNamespace(), mount].filter(Boolean).join("/");
+  return {
+    title: `Name the CRL at ${address} in each certificate`,
+    path,
+    body: { crl_distribution_points: `${home}/issuer/{{issuer_id}}/crl/der`, enable_templating: true },
+    async find() {
+      const urls = (await findMount(mount)) && (await read<{ crl_distribution_points: string[] | null }>(path));
+      return urls?.crl_distribution_points?.length ? "usable" : "absent";
+    },
+  };
+}
 
 function roleOf({ domain }: Answers<Name>): string {
   return (domain || "example.com").toLowerCase();
