@@ -289,6 +289,7 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
     denied: "Any other refusal, such as by a policy.",
     hidden_mount: "`sys/internal/ui/mounts` finds no mount that the token may use.",
     invalid_token: "The token is unknown, has ended or is not valid here. A new login may help.",
+    no_approver: "A proposer has asked for a write in a folder that has no approver.",
     request_held: "The write has not run, and waits for approval. `wrap_info.accessor` has its ID.",
   },
   unsupported_path: {

@@ -105,6 +105,15 @@ interface WriteComparison<S extends FieldSchemas> {
   ): readonly AffectedSecret[] | Promise<readonly AffectedSecret[]>;
 }
 
+/** The reads of a route whose responses do not depend on the values of a secret. */
+interface WithoutValues {
+  readonly operations: readonly ("read" | "list")[];
+  /** The parameters that a read must have for that. */
+  readonly parameters?: Readonly<Record<string, string>>;
+  /** The read shows the keys of a secret. */
+  readonly showsKeys?: true;
+}
+
 export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends NamedPath {
   /**
    * Segments: a literal, `:name` (one segment), or at the end `*name` (the rest, with its slashes, possibly empty) or
@@ -138,6 +147,8 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly description: string;
   /** The members of its responses that are secrets, at any depth, besides those named like a secret field. The console masks them. */
   readonly returnsSecrets?: readonly string[];
+  /** What a proposer may do on a route that ends with the path of a secret. Without it, the route counts as showing values. */
+  readonly withoutValues?: WithoutValues;
   /** Serves nothing, and only tells clients of a wrong path which one to use. A rule that matches only this route has no effect. */
   readonly fallback?: true;
   /** Accepts any parameters, so unknown ones cause no warning. */
@@ -322,6 +333,11 @@ export interface Backend {
   planMove?(context: RequestContext, question: MoveQuestion): Promise<MovePlan>;
   /** Describes a secret, so that a held write of it can keep the state that it saw. Returns undefined if there is none. */
   secretState?(storage: RowReader, name: string): SecretState | undefined;
+  /**
+   * Says what keeps one of these keys equal to another value, such as a reference. Its next write would show whether a new value
+   * differs from the stored one, so a client that may not read the secret cannot propose these keys.
+   */
+  keeperOf?(context: RequestContext, name: string, keys: readonly string[]): Promise<string | undefined>;
   /** Set by a `watchable` engine with folders. True if a secret lies below `folder`, which ends in a slash. */
   hasFolder?(storage: Pick<LogicalStorage, "list">, folder: string): Promise<boolean>;
   /** Set by an engine whose secrets `sys/key-search` finds. */

@@ -7,8 +7,6 @@ type Context = Pick<RequestContext, "storage" | "mount" | "nowMs">;
 export interface KeyNameHooks {
   /** Begins the path that lists a folder. */
   readonly listedAt: string;
-  /** Each begins a path whose read shows the keys of a secret. */
-  readonly shownAt: readonly string[];
   /** Returns the secrets of a folder, and its subfolders with a slash. */
   list(context: Context, folder: string): Promise<readonly string[]>;
   /** Returns the keys at the top of the current version. A deleted one has none. */

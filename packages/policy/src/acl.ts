@@ -345,6 +345,12 @@ export class CompiledAcl implements Acl {
     return joinedGate([...gates, ...others, this.#ceiling?.gateOn(effect)]);
   }
 
+  /** Returns the reason that a share gives for not granting a request, if it gives one. */
+  refusalOfShares(asked: AskedPath): string | undefined {
+    const rules = this.#shares?.deciding(this.#pathsOf(asked, this.prefix).canonical, asked.operation) ?? [];
+    return rules.flatMap(({ sources }) => sources).find(({ refusal }) => refusal !== undefined)?.refusal;
+  }
+
   /** All matching rules, including those that do not apply. */
   matching(asked: AskedPath): readonly MergedRule[] {
     const { spelling, written, canonical } = this.#pathsOf(asked, this.prefix);

@@ -22,7 +22,15 @@ interface Condition {
 }
 
 /** The members of a rule that say where it applies and what it grants, or that have no effect. */
-type Unconditional = "at" | "capabilities" | "pattern" | "policy" | "share" | "subscribeEventTypes" | "template";
+type Unconditional =
+  | "at"
+  | "capabilities"
+  | "pattern"
+  | "policy"
+  | "refusal"
+  | "share"
+  | "subscribeEventTypes"
+  | "template";
 
 const WITH_PARAMETERS: readonly Capability[] = ["create", "patch", "read", "update"];
 

@@ -86,6 +86,8 @@ export interface PathRule extends RuleOrigin {
   readonly maxWrappingTtlSeconds: number;
   /** The approvals that a request needs. */
   readonly gate?: Gate;
+  /** Tells the holder of a share why it grants no write here. */
+  readonly refusal?: string;
   /** Hides keys from lists and scans. */
   readonly listFilter?: ListFilter;
   /** Restricts `subscribe`, which grants nothing here: a token receives the events of what it may read. */

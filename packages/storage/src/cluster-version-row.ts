@@ -19,6 +19,7 @@ export const VERSION_OF = {
   ownAliases: 13,
   pathPatterns: 13,
   promotions: 13,
+  proposers: 13,
   testCopy: 13,
   timelines: 13,
   trash: 13,

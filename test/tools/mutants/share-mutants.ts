@@ -2,9 +2,24 @@
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const TESTS = "test/quick/sharing";
+const PROPOSER = "packages/system/src/shares/proposer.test.ts";
+const BLIND = "packages/system/src/approvals/blind-write.test.ts";
 const MOVES = "test/quick/commands/moved-shares.test.ts";
 
 export const SHARE_MUTANTS: readonly Mutant[] = [
+  ...mutantsOf({ file: "packages/core/src/shares/share-rules.ts", test: PROPOSER }, [
+    ["proposer-unprotected", "a proposer writes in a folder without an approver", "if (factors.length > 0) "],
+  ]),
+  ...mutantsOf({ file: "packages/secrets/src/kv/path-subkeys.ts", test: BLIND }, [
+    ["proposer-deep-keys", "a proposer sees the inside of a value", 'parameters: { depth: "1" }, '],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/approvals/held-write.ts", test: BLIND }, [
+    [
+      "blind-by-value",
+      "the end of a proposal confirms a guess",
+      "payload.isBlind ? storedState(inspected)?.versions : ",
+    ],
+  ]),
   ...mutantsOf({ file: "packages/policy/src/merged-rule.ts", test: `${TESTS}/sharing.test.ts` }, [
     ["share-lifts-deny", "a share grants what a policy denies", "if (this.grantsSomething) "],
   ]),

@@ -8,6 +8,7 @@ import { keyFilter } from "../policies/permission.ts";
 import { OVERSIZED_ACL, OVERSIZED_MESSAGE } from "../policies/policy-size.ts";
 import { deniedByPolicy, PermissionDeniedError } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
+import { WRITES } from "../shares/shared-folder.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { Mode } from "../token/token-store.ts";
 
@@ -51,8 +52,7 @@ export class Authorization {
       query = { ...query, pastGates: true };
       decision = acl.check(query);
     }
-    if (decision.outcome === "denied" && !passesWithoutRule(target, decision))
-      throw acl === OVERSIZED_ACL ? new PermissionDeniedError(OVERSIZED_MESSAGE) : deniedByPolicy();
+    if (decision.outcome === "denied" && !passesWithoutRule(target, decision)) throw refusalOf(acl, query, decision);
     return new Authorization(acl, query, decision, gate);
   }
 
@@ -80,9 +80,20 @@ export class Authorization {
   }
 }
 
-function passesWithoutRule(target: Target | undefined, { reason }: Decision): boolean {
-  const lacksRule = reason.type === "no-rule" || reason.type === "missing-capability";
-  return lacksRule && target?.kind === "system" && target.declared?.needsNoRule === true;
+function passesWithoutRule(target: Target | undefined, decision: Decision): boolean {
+  return lacksRule(decision) && target?.kind === "system" && target.declared?.needsNoRule === true;
+}
+
+function lacksRule({ reason }: Decision): boolean {
+  return reason.type === "no-rule" || reason.type === "missing-capability";
+}
+
+function refusalOf(acl: CompiledAcl, query: AclQuery, decision: Decision): PermissionDeniedError {
+  if (acl === OVERSIZED_ACL) return new PermissionDeniedError(OVERSIZED_MESSAGE);
+  const isWrite = WRITES.some((each) => each === query.operation);
+  const refusal = isWrite && lacksRule(decision) ? acl.refusalOfShares(query) : undefined;
+  if (refusal === undefined) return deniedByPolicy();
+  return new PermissionDeniedError(`permission denied: ${refusal}`, true, "no_approver");
 }
 
 /**

@@ -173,7 +173,7 @@ function notBatchable(): LogicalError {
 
 function naming(error: unknown, write: string): unknown {
   if (error instanceof PermissionDeniedError) {
-    return error.subcode === "approval_required"
+    return error.subcode === "approval_required" || error.subcode === "no_approver"
       ? new PermissionDeniedError(`${error.message} (${write})`, true, error.subcode)
       : new PermissionDeniedError(`permission denied (${write})`);
   }

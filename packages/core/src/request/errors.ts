@@ -5,6 +5,8 @@
 import { describeFactors, type Gate } from "@strongroom/policy";
 import { StrongroomError } from "@strongroom/runtime";
 
+type NamedRefusal = "hidden_mount" | "approval_required" | "no_approver";
+
 /**
  * Thrown alike for a missing token, an unknown one, and one whose policies do not allow the request: without a valid
  * token an existing mount looks like a missing one. This depends on state, so it is returned only if the state is
@@ -14,9 +16,9 @@ export class PermissionDeniedError extends StrongroomError {
   readonly code = "permission_denied";
   readonly fromState: boolean;
   /** `invalid_token` for the error without a message of its own: a new login may help. */
-  readonly subcode: "invalid_token" | "hidden_mount" | "approval_required" | undefined;
+  readonly subcode: "invalid_token" | NamedRefusal | undefined;
 
-  constructor(message?: string, fromState = true, subcode?: "hidden_mount" | "approval_required") {
+  constructor(message?: string, fromState = true, subcode?: NamedRefusal) {
     super(message ?? "permission denied");
     this.subcode = message === undefined ? "invalid_token" : subcode;
     this.fromState = fromState;

@@ -276,7 +276,7 @@ async function isEscaped(
       if (!own.some((rule) => !rule.grantsSomething || conditionsOf(rule) !== "")) continue;
       const where = parsePattern(gain.path.replace(/\*\/$/, "*"));
       const reaches = ({ role, folder }: Reach): boolean =>
-        (role === "editor" || !WRITES.includes(operation)) &&
+        (role !== "viewer" || !WRITES.includes(operation)) &&
         commonPath(where, parsePattern(`${path}${folder.slice(to.folder.length)}*`)) !== undefined;
       if (shares.some(reaches)) return true;
       await tx.pacer.step(shares.length);

@@ -11,8 +11,8 @@ export interface Share extends Terms {
   readonly mountUuid: string;
   /** The path below the mount, with a slash at the end. Empty for the whole mount. */
   readonly folder: string;
-  /** A folder with an approver is protected. */
-  readonly role: "viewer" | "editor" | "approver";
+  /** A folder with an approver is protected. A proposer sees no value, and writes only with an approval. */
+  readonly role: "viewer" | "proposer" | "editor" | "approver";
   readonly holder: ShareHolder;
   /** For a holder that is a policy: its incarnation. A later policy of that name does not have the share. */
   readonly incarnation?: number | undefined;

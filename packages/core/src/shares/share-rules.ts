@@ -1,7 +1,7 @@
 /** Turns shares into the rules that the evaluator reads. They depend on no policy. */
 import { type Capability, type Factor, ListFilter, mergeRules, type PathRule, RuleSet } from "@strongroom/policy";
 import type { Share } from "./share-rows.ts";
-import { lineageOf, pathOfFolder, type SharedFolder, sectionsOf, WRITES } from "./shared-folder.ts";
+import { lineageOf, pathOfFolder, type Section, type SharedFolder, sectionsOf, WRITES } from "./shared-folder.ts";
 
 /** The shares that a token has in one mount, with the approvers of that mount. */
 export interface HeldShares {
@@ -25,7 +25,11 @@ export function rulesOfShares({ mount, shares, approvers }: HeldShares): readonl
   const around = (folder: string): Share[] => lineageOf(folder).flatMap((each) => giving.get(each) ?? []);
   const inside = [...new Set([...giving.keys(), ...factors.keys()])].flatMap((folder) => {
     const needed = lineageOf(folder).flatMap((each) => factors.get(each) ?? []);
-    return around(folder).flatMap((share) => folderRules({ mount, folder }, share, needed));
+    const place = { mount, folder };
+    const held = around(folder);
+    return held.flatMap((share) =>
+      share.role === "proposer" ? proposerRules(place, share, needed, held) : folderRules(place, share, needed),
+    );
   });
   // One share is enough to open the way through an enclosing folder.
   const ways = new Map(
@@ -39,13 +43,17 @@ export function rulesOfShares({ mount, shares, approvers }: HeldShares): readonl
   const approving = shares.filter(({ role }) => role === "approver");
   // The engine's settings tell an editor which versions a write erases, and whether it needs a check-and-set.
   const hasSettings = mount.backend.paths.some(({ pattern }) => pattern === SETTINGS);
-  const editor = hasSettings && shares.find(({ role }) => role === "editor");
+  const editor = hasSettings && shares.find(mayWrite);
   return [
     ...(editor ? [ruleOf(mount, editor, mount.entry.path + SETTINGS, ["read"])] : []),
     ...inside,
     ...above,
     ...approving.map((share) => ruleOf(mount, share, "sys/control-group/authorize", ["update"])),
   ];
+}
+
+export function mayWrite({ role }: Share): boolean {
+  return role === "editor" || role === "proposer";
 }
 
 /** Returns the approval that each protected folder needs. */
@@ -72,12 +80,46 @@ export function rulesOfRole(place: SharedFolder, role: Share["role"], prefix = "
   return new RuleSet(mergeRules(folderRules(place, share, []).map((rule) => [prefix + rule.pattern, rule])));
 }
 
-function folderRules(place: SharedFolder, share: Share, factors: readonly Factor[]): readonly PathRule[] {
-  const isGated = share.role === "editor" && factors.length > 0;
-  return sectionsOf(place, share.role).map(({ path, operations, hasNames }) => ({
+/**
+ * A proposer's writes exist only together with their gate. The rules of one pattern are merged with all their conditions, so
+ * those are left out that another share in `held` grants too.
+ */
+function proposerRules(
+  place: SharedFolder,
+  share: Share,
+  factors: readonly Factor[],
+  held: readonly Share[],
+): readonly PathRule[] {
+  if (held.some(({ role }) => role === "editor")) return [];
+  const isViewer = held.some(({ role }) => role === "viewer");
+  const refusal =
+    "a proposer changes secrets only with an approval, and this folder has no approver: " +
+    "ask its owner to name one with kv protect";
+  return sectionsOf(place, "proposer").flatMap((section) => {
+    if (!section.hasValues) return isViewer ? [] : folderRules(place, share, [], [section]);
+    if (factors.length > 0) return folderRules(place, share, factors, [section]);
+    return { ...ruleOf(place.mount, share, `${section.path}*`, []), refusal };
+  });
+}
+
+function folderRules(
+  place: SharedFolder,
+  share: Share,
+  factors: readonly Factor[],
+  sections: readonly Section[] = sectionsOf(place, share.role),
+): readonly PathRule[] {
+  const isGated = mayWrite(share) && factors.length > 0;
+  return sections.map(({ path, operations, hasNames, parameters }) => ({
     ...ruleOf(place.mount, share, `${path}*`, hasNames ? [...operations, "scan"] : operations),
     // A scan ignores the rules of subfolders, so it comes with a filter.
     ...(hasNames && { listFilter: FILTER }),
+    ...(parameters && {
+      requiredParameters: Object.keys(parameters),
+      allowedParameters: new Map<string, readonly string[]>([
+        ["*", []],
+        ...Object.entries(parameters).map(([name, value]) => [name, [value]] as const),
+      ]),
+    }),
     ...(isGated && { gate: { ttlSeconds: APPROVAL_TTL_SECONDS, factors } }),
   }));
 }

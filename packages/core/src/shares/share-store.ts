@@ -29,7 +29,7 @@ import {
   sharesOf,
   writeShare,
 } from "./share-rows.ts";
-import { rulesOfShares } from "./share-rules.ts";
+import { mayWrite, rulesOfShares } from "./share-rules.ts";
 import { joinTerms, type PolicyBound, type Term, termsOf } from "./share-terms.ts";
 import { isFolder, lineageOf, type SharedFolder, whyUnshareable } from "./shared-folder.ts";
 
@@ -113,7 +113,7 @@ export class ShareStore implements ShareSource {
     const parts = [...Map.groupBy(all, ({ mountUuid }) => mountUuid)].flatMap(([uuid, shares]) => {
       const mount = mounts.enabled(uuid);
       if (mount === undefined || whyUnshareable({ mount, folder: "" }) !== undefined) return [];
-      const approvers = shares.some(({ role }) => role === "editor") ? (known.approvers?.get(uuid) ?? []) : [];
+      const approvers = shares.some(mayWrite) ? (known.approvers?.get(uuid) ?? []) : [];
       return { mount, shares, approvers };
     });
     const [endMs] = all.flatMap((share) => share.endMs ?? []).sort((a, b) => a - b);

@@ -18,11 +18,13 @@ export interface Section {
   readonly operations: readonly Operation[];
   readonly hasValues: boolean;
   readonly hasNames: boolean;
+  /** The parameters without which the role may not use the route. */
+  readonly parameters: Readonly<Record<string, string>> | undefined;
 }
 
 export const WRITES: readonly SharedOperation[] = ["create", "update", "patch", "delete"];
 /** In the path of a share, this segment ends the folder. */
-export const ROLE_SEGMENT: RegExp = /\/(viewer|editor|approver):/;
+export const ROLE_SEGMENT: RegExp = /\/(viewer|proposer|editor|approver):/;
 
 const REST = "*path";
 const WILDCARD = /\*|(?:^|\/)\+|\{\{|\}\}/;
@@ -53,23 +55,27 @@ export function whyUnshareable(place: SharedFolder): string | undefined {
 
 /** Returns what a role may do on each route that ends with the path of a secret. An approver decides about what an editor may. */
 export function sectionsOf(place: SharedFolder, role: Share["role"]): readonly Section[] {
-  const { mount, folder } = place;
   const values = valuesRoute(place);
-  return mount.backend.paths.flatMap((route) => {
+  if (values === undefined || (role === "proposer" && keysRoute(place) === undefined)) return [];
+  return place.mount.backend.paths.flatMap((route) => {
     const { pattern } = route;
-    if (values === undefined || (route !== values && !pattern.endsWith(`/${REST}`))) return [];
-    const all = Object.keys(route.operations) as Operation[];
-    const operations = all.filter((operation) => role !== "viewer" || !WRITES.includes(operation));
-    const path = mount.entry.path + pattern.slice(0, -REST.length) + folder;
+    if (route !== values && !pattern.endsWith(`/${REST}`)) return [];
+    const operations = operationsOf(route, role, route === values);
     const section = {
       route: pattern,
-      path,
+      path: pathOnRoute(place, route),
       operations,
       hasValues: route === values,
       hasNames: pattern === values.object?.list,
+      parameters: role === "proposer" ? route.withoutValues?.parameters : undefined,
     };
     return operations.length === 0 ? [] : section;
   });
+}
+
+/** Returns the path of a folder or a secret on a route that ends with the path of a secret. */
+export function pathOnRoute({ mount, folder }: SharedFolder, { pattern }: PathDefinition): string {
+  return mount.entry.path + pattern.slice(0, -REST.length) + folder;
 }
 
 /** Returns the folders from the mount down to `folder`: for `a/b/` the empty one, `a/` and `a/b/`. */
@@ -81,4 +87,16 @@ export function lineageOf(folder: string): readonly string[] {
 export function valuesRoute({ mount: { backend } }: SharedFolder): PathDefinition | undefined {
   const { watchable, paths } = backend;
   return watchable && paths.find(({ pattern, object }) => object && pattern === watchable.dataPrefix + REST);
+}
+
+/** Returns the route that shows keys without their values. An engine without one can have no proposers. */
+export function keysRoute({ mount }: SharedFolder): PathDefinition | undefined {
+  return mount.backend.paths.find(({ withoutValues }) => withoutValues?.showsKeys);
+}
+
+function operationsOf(route: PathDefinition, role: Share["role"], hasValues: boolean): readonly Operation[] {
+  const all = Object.keys(route.operations) as Operation[];
+  if (role === "viewer") return all.filter((operation) => !WRITES.includes(operation));
+  if (role !== "proposer") return all;
+  return hasValues ? all.filter((operation) => WRITES.includes(operation)) : (route.withoutValues?.operations ?? []);
 }

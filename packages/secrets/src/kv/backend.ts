@@ -9,6 +9,7 @@ import { agedSecrets } from "./aged-secrets.ts";
 import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
 import { currentPlain, currentVersioned, secretState } from "./current-version.ts";
 import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
+import { keeperOf } from "./kept-keys.ts";
 import { KEY_NAMES_PLAIN, KEY_NAMES_VERSIONED } from "./key-names.ts";
 import { hasFolder, UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
@@ -82,6 +83,7 @@ const versioned: Backend = defineBackend({
   secretState,
   hasFolder,
   keyNames: KEY_NAMES_VERSIONED,
+  keeperOf,
   planMove,
   whyRetired,
   standing: KV_STANDING,

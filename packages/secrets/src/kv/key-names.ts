@@ -6,7 +6,6 @@ import { listPlain, readPlain } from "./plain-rows.ts";
 
 export const KEY_NAMES_VERSIONED: KeyNameHooks = {
   listedAt: "metadata/",
-  shownAt: ["subkeys/", "data/"],
   list: (context, folder) => KvRows.of(context).list(folder, {}),
   keysOf(context, name) {
     const rows = KvRows.of(context);
@@ -17,7 +16,6 @@ export const KEY_NAMES_VERSIONED: KeyNameHooks = {
 
 export const KEY_NAMES_PLAIN: KeyNameHooks = {
   listedAt: "",
-  shownAt: [""],
   list: ({ storage }, folder) => listPlain(storage, folder),
   keysOf({ storage }, name) {
     const secret = readPlain(storage, name);

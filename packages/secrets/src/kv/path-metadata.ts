@@ -83,6 +83,7 @@ export const pathMetadata: PathDefinition = definePath({
     },
   },
   snapshots: {},
+  withoutValues: { operations: ["read", "list"] },
   trash: TRASHED_VERSIONED,
   rewrite: "given",
   comparison: {

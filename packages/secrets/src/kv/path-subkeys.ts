@@ -32,6 +32,8 @@ export const pathSubkeys: PathDefinition = definePath({
     },
   },
   snapshots: {},
+  // The deeper levels are parts of values.
+  withoutValues: { operations: ["read"], parameters: { depth: "1" }, showsKeys: true },
   synopsis: "The keys of a secret, without their values.",
   description: "Objects with members stay; everything else becomes null.",
 });

@@ -84,8 +84,8 @@ export function changePath(
     synopsis: "A change of many secrets that undoes no other client's write.",
     description:
       "It needs no rule of its own. Each secret is authorized, limited and audited like a single write, and one that exists " +
-      "needs read too. The change is refused if one of its keys no longer has the value that you have read. Other keys may " +
-      "have changed. If a gate stops any secret, the whole change is held for the approvers of all gates.",
+      "needs read too, or a share as proposer. The change is refused if one of its keys no longer has the value that you have read. " +
+      "Other keys may have changed, but for a proposer any later version is a conflict. If a gate stops any secret, the whole change is held for the approvers of all gates.",
   });
 }
 

@@ -1,5 +1,5 @@
 /** Compares a change with the stored secrets, and turns it into ordinary writes (ADR 114). */
-import { inNamespace } from "@strongroom/core/common";
+import { inNamespaceAsync } from "@strongroom/core/common";
 import type { BatchWrite } from "@strongroom/core/endpoint";
 import { canonicalText } from "@strongroom/json";
 import { parseExactly } from "@strongroom/json/exact";
@@ -14,14 +14,18 @@ import {
   LogicalError,
   parseJson,
   RawJson,
+  refused,
 } from "@strongroom/logical";
 import { assert, fromUtf8, present, toHex, utf8 } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
+import { obstacleOfKeys } from "./blind-write.ts";
 import type { SecretEdit } from "./change-body.ts";
 import { conflictOfSource, mayReadSource } from "./change-sources.ts";
 import type { SeenValues } from "./request-rows.ts";
 import {
+  aclAt,
   mayReadSecret,
+  maySeeSecretKeys,
   readSecret,
   type SecretPlace,
   type SecretScope,
@@ -42,7 +46,7 @@ export interface PlannedSecret {
 type Basis =
   /** One keyed hash for each key that the change sets or removes. */
   | { readonly kind: "values"; readonly digests: readonly string[] }
-  /** The author may not read the secret, and creates it. No key is compared. */
+  /** The author may not read the secret. No key is compared, and any later version is a conflict. */
   | { readonly kind: "unread" }
   /** The version that the author names is no longer there for her to read. */
   | { readonly kind: "lost" };
@@ -88,7 +92,10 @@ export async function obstacleOfChange(
     await scope.tx.pacer.step();
     const place = secretAt(scope, edit.path);
     if (place === undefined) continue;
-    const own = conflictOf(scope, place, edit, await readSecret(place), storedBasis(seen, index));
+    const basis = storedBasis(seen, index);
+    const obstacle = basis.kind === "unread" ? await obstacleOfEdit(scope, place, edit) : undefined;
+    if (obstacle !== undefined) return obstacle;
+    const own = conflictOf(scope, place, edit, await readSecret(place), basis);
     compared.push({ conflict: own ?? (await conflictOfSource(scope, edit)) });
   }
   return conflictsOf(compared);
@@ -125,14 +132,38 @@ async function planSecret(scope: SecretScope, edit: SecretEdit, held?: Basis): P
   }
   const current = await readSecret(place);
   // The outcome of a comparison tells of the stored values.
-  if ((edit.version > 0 || current.version > 0) && !mayReadSecret(scope, place))
+  const isBlind = (edit.version > 0 || current.version > 0) && !mayReadSecret(scope, place);
+  if (isBlind && (held?.kind === "values" || !mayChangeUnread(scope, place)))
     return refuse(denied("to change a secret, its author must be able to read it without an approval"));
   if (!mayReadSource(scope, edit))
     return refuse(denied("to promote keys, their author must be able to read the source without an approval"));
-  const basis = held ?? (await readBasis(scope, place, edit, current));
-  const write = writeOf(scope, place, edit, current);
+  const basis = held ?? (isBlind ? { kind: "unread" } : await readBasis(scope, place, edit, current));
+  const obstacle = basis.kind === "unread" ? await obstacleOfEdit(scope, place, edit) : undefined;
+  if (obstacle !== undefined) return refuse(refused(obstacle));
+  // Such a write is only authorized now. With the stored values in it, the limits of a change would measure them.
+  const isDraft = isBlind && held === undefined && needsApproval(scope, place);
+  const write = writeOf(scope, place, edit, isDraft ? { ...current, values: new Map() } : current);
   const conflict = conflictOf(scope, place, edit, current, basis) ?? (await conflictOfSource(scope, edit));
   return { edit, place, write, basis, conflict };
+}
+
+/** True if the client sees the secret's keys, and may both patch and replace it. A change then gives it nothing new. */
+function mayChangeUnread(scope: SecretScope, place: SecretPlace): boolean {
+  const granted = aclAt(scope, place).capabilities(place.object.target.path);
+  return granted.includes("patch") && granted.includes("update") && maySeeSecretKeys(scope, place);
+}
+
+function needsApproval(scope: SecretScope, place: SecretPlace): boolean {
+  return aclAt(scope, place).check({ path: place.object.target.path, operation: "update" }).reason.type === "approval";
+}
+
+async function obstacleOfEdit(
+  { tx }: SecretScope,
+  { name, namespace, object }: SecretPlace,
+  { keys }: SecretEdit,
+): Promise<string | undefined> {
+  const obstacle = await inNamespaceAsync(tx, namespace, () => obstacleOfKeys(object, [...keys.keys()]));
+  return obstacle && `in ${name}, ${obstacle}`;
 }
 
 async function readBasis(
@@ -152,12 +183,16 @@ async function readBasis(
 function conflictOf(
   scope: SecretScope,
   { name }: SecretPlace,
-  { version, keys }: SecretEdit,
-  { values, version: newest }: StoredVersion,
+  { version, createdTime, keys }: SecretEdit,
+  current: StoredVersion,
   basis: Basis,
 ): string | undefined {
+  const { values } = current;
   if (version > 0 && values === undefined) return `${name}: it was deleted`;
-  if (basis.kind === "unread") return newest > 0 ? `${name}: it was created` : undefined;
+  if (basis.kind === "unread") {
+    if (version === 0) return values === undefined ? undefined : `${name}: it was created`;
+    return version === current.version && createdTime === current.createdTime ? undefined : `${name}: it was changed`;
+  }
   if (basis.kind === "lost") return `${name}: version ${version} is no longer kept`;
   const now = digestsOf(scope, keys, values ?? new Map());
   const changed = [...keys.keys()]
@@ -187,12 +222,8 @@ function writeOf(
   { path, keys }: SecretEdit,
   current: StoredVersion,
 ): BatchWrite {
-  const { services, tx, bearer } = scope;
   const { values, version } = current;
-  const acl = inNamespace(tx, place.namespace, () =>
-    services.policies.aclWith(tx, bearer.entry, bearer.identity, "read"),
-  );
-  const granted = acl.capabilities(place.object.target.path);
+  const granted = aclAt(scope, place).capabilities(place.object.target.path);
   const patch = values && granted.includes("patch") && !granted.includes("update") ? patchOf(values, keys) : undefined;
   if (patch !== undefined) return { path, operation: "patch", body: bodyOf(patch, version) };
   return { path, operation: "update", body: bodyOf(valuesOf(new Map([...(values ?? []), ...keys])), version) };

@@ -8,6 +8,7 @@ import { creatorsWith } from "@strongroom/core/token";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
 import { counted } from "./approval-metrics.ts";
+import { isBlind } from "./blind-write.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { secretCall } from "./held-secret.ts";
@@ -112,8 +113,10 @@ async function payloadOf(
     wrapTtlSeconds: request.wrapTtlSeconds,
     sealedToken: "",
     change,
+    ...(changesState(request.operation) && isBlind(gated) && { isBlind: true }),
   };
   const write = target.backend.secretState && (await heldWrite(gated, found.request, payload));
+  if (write?.secret?.obstacle !== undefined) throw refused(write.secret.obstacle);
   return { ...payload, askedState: write?.secret?.state, lastMoves: await lastMovesOf(found, payload) };
 }
 

@@ -215,6 +215,11 @@ describe("an approved write", () => {
     ["patch", DB, { data: { tls: { ca: "mine" } } }, DB, data({ host: "theirs", tls: { ca: "a" } })],
     ["update", USER, { token_policies: "mine" }, USER, { token_ttl: 5 }],
   ])("runs after an unrelated change: %s %s %j", async (operation, path, body, other, theirs) => {
+    // The patch of an author who may not read the secret ends at any later version.
+    const factor =
+      'controlled_capabilities = ["update", "patch"] identity { group_names = ["security"] approvals = 1 }';
+    const readable = `path "${DB}" { capabilities = ["read", "update", "patch"] control_group = { factor "sec" { ${factor} } } }`;
+    await world.policy("gate", `${gated()}\n${readable}`);
     const id = await hold(operation, path, body);
     await sendAccessor(world, "cat", AUTHORIZE, id);
     await world.write(other, theirs);

@@ -10,8 +10,9 @@ import {
   sourceOf,
   storedObject,
 } from "@strongroom/core/pipeline";
-import { effectOf } from "@strongroom/logical";
+import { effectOf, type SecretState } from "@strongroom/logical";
 import { toHex, utf8 } from "@strongroom/runtime";
+import { obstacleOfKeys, sentKeys } from "./blind-write.ts";
 import { type Comparison, compareWrite, type Write } from "./compared-write.ts";
 import type { FoundRequest } from "./held-requests.ts";
 import type { HeldCall, HeldRequest, Payload } from "./request-rows.ts";
@@ -36,6 +37,8 @@ interface WrittenSecret {
   readonly state: string;
   /** True if such a write has come since the request was made. */
   readonly isOvertaken: boolean;
+  /** The reason why its requester cannot write one of the keys without reading them. */
+  readonly obstacle: string | undefined;
 }
 
 /** Who looks at a held write. */
@@ -105,15 +108,16 @@ export async function heldWrite(
   const compared =
     stored === "unknown" ? undefined : compareWrite(whole ?? write, stored === "absent" ? undefined : stored);
   const source = await sourceOf(inspected, write.operation, write.body);
+  const replaced = payload.isBlind ? storedState(inspected)?.versions : compared?.basis;
   const digestOf = (own: unknown): string => {
     const digest = createHash("sha256")
-      .update(JSON.stringify([own, target.mount.uuid, compared?.basis]))
+      .update(JSON.stringify([own, target.mount.uuid, replaced]))
       .update(JSON.stringify(source) ?? "")
       .digest("hex");
     return toHex(services.tokens.store.hash(utf8(`basis of an approval ${digest}`)).subarray(0, ID_BYTES));
   };
   const basis = digestOf(held.id);
-  const secret = writtenSecret({ ...inspected, ...write, payload }, held, digestOf);
+  const secret = await writtenSecret({ ...inspected, ...write, payload }, held, digestOf);
   // A write without fields to another route's object does something that no entry would show.
   const isSilent = object !== inspected && compared?.entries.length === 0;
   const comparison = whole !== undefined || isSilent ? undefined : compared;
@@ -121,21 +125,28 @@ export async function heldWrite(
 }
 
 /** A patch and a write of settings replace only what they name, which `digestOf` covers. Any other depends on all versions. */
-function writtenSecret(
-  { services, tx, target, route, operation, payload }: InspectedWrite & Write & Pick<HeldWrite, "payload">,
+async function writtenSecret(
+  write: InspectedWrite & Write & Pick<HeldWrite, "payload">,
   { createdMs }: HeldRequest,
   digestOf: (own: unknown) => string,
-): WrittenSecret | undefined {
+): Promise<WrittenSecret | undefined> {
+  const { target, route, operation, body, payload } = write;
   if (target.kind !== "engine" || target.backend.secretState === undefined) return undefined;
   const name = target.match?.captures.get("path");
   if (name === undefined && route.comparison?.action === undefined) return undefined;
-  const isName = name !== undefined && !name.split("/").includes("");
-  const stored = isName ? target.backend.secretState(services.mounts.storage(tx, target.engine), name) : undefined;
+  const stored = storedState(write);
   const isPartial = operation === "patch" || effectOf(route, operation).class === "setting";
   const state = digestOf([createdMs, stored?.createdMs, isPartial ? "" : stored?.versions]);
   const { askedState } = payload;
-  if (askedState !== undefined) return { state, isOvertaken: state !== askedState };
-  return { state, isOvertaken: (stored?.writtenMs ?? 0) > createdMs };
+  const isOvertaken = askedState === undefined ? (stored?.writtenMs ?? 0) > createdMs : state !== askedState;
+  const obstacle = payload.isBlind && (await obstacleOfKeys(write, sentKeys(write, body)));
+  return { state, isOvertaken, obstacle };
+}
+
+function storedState({ services, tx, target }: InspectedWrite): SecretState | undefined {
+  const name = target.match?.captures.get("path");
+  if (target.kind !== "engine" || name === undefined || name.split("/").includes("")) return undefined;
+  return target.backend.secretState?.(services.mounts.storage(tx, target.engine), name);
 }
 
 /** For a write whose fields do not say what it replaces, returns one that replaces all of its object. */

@@ -90,6 +90,7 @@ export function obstacleOfWrite(write: HeldWrite): string | undefined {
     return because("deleted");
   if (typeof stored !== "string" && operation === "create" && route.comparison?.contents) return because("created");
   if (secret?.isOvertaken) return because("changed");
+  if (secret?.obstacle !== undefined) return secret.obstacle;
   if (typeof stored === "string") return undefined;
   const isOvertaken = Object.entries(fields).some(([name, schema]) => {
     const given = schema.isOvertaken && givenValue(write, name);

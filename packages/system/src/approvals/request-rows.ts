@@ -37,7 +37,7 @@ export interface SecretsSubject {
 
 /**
  * Keyed hashes of the values that a change's author saw, one for each key that it sets or removes. An absent key has an empty string.
- * Null if the change creates a secret that the author may not read, so that no key is compared.
+ * Null if the author may not read the secret, so that no key is compared.
  */
 export type SeenValues = readonly string[] | null;
 
@@ -109,6 +109,8 @@ export interface Payload {
   readonly basis?: string;
   /** Identifies the state of its secret when a write was asked. Missing if a member of cluster version 12 has held it. */
   readonly askedState?: string | undefined;
+  /** Set if the requester could not read the secret that it writes. Its state is then that of the versions, not of the values. */
+  readonly isBlind?: true | undefined;
   /** For a request about secrets: the last move before it, by the IDs of their namespaces. Missing like `askedState`. */
   readonly lastMoves?: Readonly<Record<string, LastMove>> | undefined;
   readonly namespace: string;

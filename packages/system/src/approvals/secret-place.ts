@@ -9,8 +9,10 @@ import {
 } from "@strongroom/core/common";
 import type { SystemBackend } from "@strongroom/core/endpoint";
 import { type InspectedWrite, mayRead, storedResponse } from "@strongroom/core/pipeline";
+import { maySeeKeys } from "@strongroom/core/shares";
 import { membersOf } from "@strongroom/json";
 import type { JsonNode } from "@strongroom/logical";
+import type { CompiledAcl } from "@strongroom/policy";
 import { storePathOf } from "../access/secret-names.ts";
 
 /** A client that looks at secrets. Paths begin in the namespace of its `request`. */
@@ -58,6 +60,18 @@ export function secretAt(scope: SecretScope, path: string): SecretPlace | undefi
 /** True if the client may read the version without an approval. The default is the current one. */
 export function mayReadSecret({ systems, tx }: SecretScope, place: SecretPlace, version?: number): boolean {
   return inNamespace(tx, place.namespace, () => mayRead(place.object, systems, queryOf(version)));
+}
+
+/** True if the client may see the names of the secret's keys, as a reader or a proposer may. */
+export function maySeeSecretKeys(scope: SecretScope, place: SecretPlace): boolean {
+  const { target } = place.object;
+  const name = target.match?.captures.get("path") ?? "";
+  return target.kind === "engine" && maySeeKeys(aclAt(scope, place), target.engine, name);
+}
+
+/** Returns the client's ACL in the namespace of the secret. */
+export function aclAt({ services, tx, bearer }: SecretScope, { namespace }: SecretPlace): CompiledAcl {
+  return inNamespace(tx, namespace, () => services.policies.aclWith(tx, bearer.entry, bearer.identity, "read"));
 }
 
 /** No policy decides about this read, and it is not audited. The transaction has not written to the secret's mount. */

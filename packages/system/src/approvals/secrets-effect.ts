@@ -1,7 +1,7 @@
 /**
  * Describes a held request about secrets as the secrets and keys that it adds, changes or removes. A client that may read a
- * secret learns which values differ. An approver who may not read it learns names, and never whether a value equals the stored
- * one. Any other client learns nothing of it.
+ * secret learns which values differ. An approver who may not read it, and a proposer, learn names, and never whether a value
+ * equals the stored one. Any other client learns nothing of it.
  */
 import { namespaceOf } from "@strongroom/core/common";
 import { affectedSecrets } from "@strongroom/core/pipeline";
@@ -14,7 +14,7 @@ import type { FoundRequest } from "./held-requests.ts";
 import { heldSecretCall, secretsSubjectOf } from "./held-secret.ts";
 import { type HeldWrite, scopeOf, type Viewer, withHeldWrite } from "./held-write.ts";
 import { moveNotes } from "./move-notes.ts";
-import { mayReadSecret, readSecret, type SecretPlace, secretAt } from "./secret-place.ts";
+import { mayReadSecret, maySeeSecretKeys, readSecret, type SecretPlace, secretAt } from "./secret-place.ts";
 
 /** `brief`: only the first secrets and keys, for a list. `values`: with the values that the client may read, which is audited. */
 export type Detail = "brief" | "keys" | "values";
@@ -75,7 +75,7 @@ async function describe(viewer: Viewer, found: FoundRequest, write: HeldWrite, d
     const [place, source] = [secretAt(scope, item.path), secretAt(scope, item.from ?? item.path)];
     if (place === undefined || source === undefined) continue;
     const isReader = mayReadSecret(scope, source);
-    if (!isReader && !isApprover) continue;
+    if (!isReader && !isApprover && !maySeeSecretKeys(scope, source)) continue;
     if (detail === "brief" && secrets.length === BRIEF.secrets) {
       more++;
       continue;

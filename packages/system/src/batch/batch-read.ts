@@ -39,6 +39,7 @@ interface Read {
   readonly path: string;
   /** 0 stands for the newest. */
   readonly version: number;
+  readonly depth: number | undefined;
 }
 
 export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependencies" | "handle">): SystemPath {
@@ -59,6 +60,7 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
         type: "comma-int-slice",
         description: "The version to read of each path, or 0 for the newest. Default: the newest of all.",
       },
+      depth: { type: "int", description: "For a batch of paths below subkeys/: the depth of each read." },
     },
     operations: {
       update: {
@@ -67,7 +69,7 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
           // Spending a use and wrapping are writes, which cannot share a state.
           if (bearer.useLimited) throw invalid("a token with a limited number of uses cannot read a batch");
           if (request.wrapTtlSeconds !== undefined) throw invalid("a batch cannot be wrapped");
-          const reads = readsOf(fields.get("paths") ?? [], fields.get("versions"));
+          const reads = readsOf(fields.get("paths") ?? [], fields.get("versions"), fields.get("depth"));
           using snapshot = await services.dependencies.store.linearizableSnapshot(request);
           const read = (): Promise<JsonValue[]> => new BatchRead(services, request, snapshot).of(reads, account);
           const results = await services.budgets.fanOut(account, MAX_DATA_BYTES, request.signal, read);
@@ -82,12 +84,16 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
   });
 }
 
-function readsOf(paths: readonly string[], versions: readonly number[] | undefined): readonly Read[] {
+function readsOf(
+  paths: readonly string[],
+  versions: readonly number[] | undefined,
+  depth: number | undefined,
+): readonly Read[] {
   if (paths.length === 0 || paths.length > MAX_READS) throw invalid(`paths must have 1 to ${MAX_READS} entries`);
   if (versions !== undefined && (versions.length !== paths.length || versions.some((version) => version < 0))) {
     throw invalid("versions must have a number of 0 or more for each path");
   }
-  return paths.map((path, index) => ({ path, version: versions?.[index] ?? 0 }));
+  return paths.map((path, index) => ({ path, version: versions?.[index] ?? 0, depth }));
 }
 
 class BatchRead implements Batch {
@@ -135,9 +141,11 @@ class BatchRead implements Batch {
     throw new LogicalError("value_too_large", `the batch exceeds ${limit}: read this path in another one`);
   }
 
-  async #read({ path, version }: Read, number: number): Promise<JsonValue> {
+  async #read({ path, version, depth }: Read, number: number): Promise<JsonValue> {
     const id = `${this.#request.id}.${number}`;
-    const query = version === 0 ? NO_QUERY : new Map([["version", [String(version)]]]);
+    const query = new Map<string, readonly string[]>();
+    if (version !== 0) query.set("version", [String(version)]);
+    if (depth !== undefined) query.set("depth", [String(depth)]);
     try {
       this.requireRoom();
       const result = await this.#services.handle({ ...this.#request, id, path, query });

@@ -2,6 +2,7 @@
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { findMount } from "@strongroom/core/mounts";
 import { engineContextOf } from "@strongroom/core/pipeline";
+import { maySeeKeys } from "@strongroom/core/shares";
 import { checkBodyPath, invalidField, type LogicalResponse } from "@strongroom/logical";
 import { present, trimAround } from "@strongroom/runtime";
 import { nameMatcher } from "@strongroom/runtime/typed-path";
@@ -87,6 +88,7 @@ async function search(services: Services, context: SystemContext, question: Ques
   // The answer does not tell a missing mount from a forbidden one.
   if (mount === undefined || hooks === undefined) return { ...page, unlisted: [top] };
   const [engine, root] = [engineContextOf({ services, tx, nowMs }, mount), mount.info.path];
+  const acl = services.policies.aclOf(tx, context.token, "read");
   const open = async (folder: string): Promise<readonly string[]> => {
     const listed = root + hooks.listedAt + folder;
     if (others.permission(listed, "list") !== "always") {
@@ -103,7 +105,7 @@ async function search(services: Services, context: SystemContext, question: Ques
     return names.sort().reverse();
   };
   const inspect = async (name: string): Promise<void> => {
-    if (!hooks.shownAt.some((start) => others.permission(root + start + name, "read") === "always")) {
+    if (!maySeeKeys(acl, mount, name)) {
       page.unseen++;
       return;
     }

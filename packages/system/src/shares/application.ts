@@ -41,6 +41,8 @@ export async function connectApplication(
   const { transaction: tx, nowMs } = context;
   const scope = { services, tx };
   const application = requireApplication(named);
+  if (named.role === "proposer" && wish.kind === "token")
+    throw invalid("a token for an application cannot ask for approval, so a proposer needs a login such as approle");
   requireIssuer(services, context, wish);
   const giver = await requireGiver(services, context, named);
   const roles = rolesFor(scope, wish);
@@ -101,7 +103,7 @@ function requireApplication(named: Named): string {
   const application = HOLDER.exec(named.name)?.[1];
   if (application === undefined || (named.role !== "viewer" && named.role !== "editor"))
     throw invalid(
-      "a credential is for a viewer or an editor such as application:shop-web: small letters, digits and hyphens",
+      "a credential is for a viewer, a proposer or an editor such as application:shop-web: small letters, digits and hyphens",
     );
   requireShareable(named);
   return application;
@@ -145,7 +147,9 @@ function requireConfined(services: ReviewServices, context: SystemContext, named
   const { transaction: tx } = context;
   const { mount, folder, role } = named;
   const isInside = (share: Share): boolean =>
-    share.mountUuid === mount.entry.uuid && share.folder.startsWith(folder) && [role, "viewer"].includes(share.role);
+    share.mountUuid === mount.entry.uuid &&
+    share.folder.startsWith(folder) &&
+    (role === "editor" || share.role === role);
   if (isBare({ services, tx }, holder.id) && services.shares.of(tx, holder).every(isInside)) return;
   if (mayChangePolicy(services, context, holder.id, "update")) return;
   throw refused(

@@ -1,8 +1,9 @@
 /** Writes a share. No giver shortens what the holder has from another, unless the request asks for an earlier end. */
 
 import type { SystemContext } from "@strongroom/core/endpoint";
-import { joinTerms, type Share, type Term, termsOf, whyUnshareable } from "@strongroom/core/shares";
+import { joinTerms, keysRoute, type Share, type Term, termsOf, whyUnshareable } from "@strongroom/core/shares";
 import { formatTimestamp, invalid, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
+import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
 import type { ReviewServices } from "../access/review.ts";
 import { requireGiver, requireOtherNames, requireRemoval } from "./giver.ts";
 import { lookUp, type Named, noHolder } from "./named-share.ts";
@@ -11,9 +12,11 @@ interface Wish {
   /** Undefined if the share is to last. */
   readonly askedMs: number | undefined;
   readonly endText: string | undefined;
-  /** Keeps a later end, and replaces the holder's other role. */
+  /** Keeps a later end, and replaces the holder's other roles. */
   readonly merges: boolean;
 }
+
+const ACCESS_ROLES = ["viewer", "proposer", "editor"] as const;
 
 /** Throws `LogicalError`. */
 export async function putShare(
@@ -42,6 +45,7 @@ export async function storeShare(
 ): Promise<LogicalResponse> {
   const { transaction: tx } = context;
   const { mount, folder, role } = named;
+  if (role === "proposer") requireProposable(context, named);
   const { holder, stored } = lookUp({ services, tx }, named);
   if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
   await requireOtherNames(services, context, named, { holder, operation: "update" });
@@ -49,20 +53,34 @@ export async function storeShare(
   if (role === "approver" && (askedMs !== undefined || kind === "policy"))
     throw invalid("an approver is a person or a group, and has no end");
 
-  const other = { ...named, role: role === "viewer" ? "editor" : "viewer" } as const;
-  const others = merges && askedMs === undefined && role !== "approver" ? lookUp({ services, tx }, other).stored : [];
-  // An editor who becomes a viewer keeps reading, however short the giver's own access is.
-  const demoted = role === "viewer" ? others.filter(lasts) : [];
+  const replaces = merges && askedMs === undefined && role !== "approver";
+  const others = ACCESS_ROLES.filter((each) => replaces && each !== role).flatMap(
+    (each) => lookUp({ services, tx }, { ...named, role: each }).stored,
+  );
+  // An editor who gets a narrower role keeps that part, however short the giver's own access is.
+  const demoted = others.filter((each) => each.role === "editor" && lasts(each));
   const had = [...stored, ...demoted].flatMap(termsOf).map((each) => (merges ? each : until(each, askedMs)));
   const terms = role === "approver" ? {} : joinTerms([until(term, askedMs), ...had]);
-  const replaced = role === "editor" && lasts(terms) ? others : demoted;
-  if (replaced.length > 0) await requireRemoval(services, context, other, holder);
+  const replaced = lasts(terms) ? others.filter((each) => role === "editor" || lasts(each)) : [];
+  for (const each of new Set(replaced.map((share) => share.role)))
+    await requireRemoval(services, context, { ...named, role: each }, holder);
 
   for (const each of [...stored, ...replaced]) services.shares.delete(tx, each);
   const incarnation = kind === "policy" ? services.policies.lifeOf(tx, id)?.incarnation : undefined;
   const share: Share = { mountUuid: mount.entry.uuid, folder, role, holder: { kind, id, name }, incarnation, origin };
   services.shares.put(tx, { ...share, ...terms, endText });
   return withWarnings({ kind: "empty" }, endWarnings(terms, askedMs));
+}
+
+function requireProposable({ transaction: tx }: SystemContext, place: Named): void {
+  // A member of the previous release would take the role for an editor's, without any gate.
+  if (clusterVersionOf(tx) < VERSION_OF.proposers)
+    throw refused(
+      `the role proposer needs cluster version ${VERSION_OF.proposers}: upgrade all members`,
+      "older_cluster",
+    );
+  if (keysRoute(place) === undefined)
+    throw invalid("the role proposer needs an engine with versions: run kv enable-versioning first");
 }
 
 function lasts({ endMs }: Term): boolean {

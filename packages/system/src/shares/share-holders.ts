@@ -28,7 +28,7 @@ export const APPLICATION_PREFIX = "share/";
 
 const KIND = /^(person|entity|group|policy):(.+)$/s;
 const APPLICATION = /^application:([a-z0-9-]{1,64})$/i;
-const APPLICATION_POLICY = /^share\/([a-z0-9-]{1,64})-(?:viewer|editor)-[0-9a-z]{1,32}$/;
+const APPLICATION_POLICY = /^share\/([a-z0-9-]{1,64})-(?:viewer|proposer|editor)-[0-9a-z]{1,32}$/;
 const ID = /^\w[\w.-]{0,63}$/;
 const GENERATED_GROUP = /^group_[0-9a-f]{8}/;
 

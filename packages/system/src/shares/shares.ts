@@ -28,7 +28,7 @@ const FIELDS = {
   path: {
     type: "string",
     description:
-      "The folder with its mount, then viewer, editor or approver, a colon, and the holder: secret/shop/viewer:ann. A list takes only the folder.",
+      "The folder with its mount, then viewer, proposer, editor or approver, a colon, and the holder: secret/shop/viewer:ann. A list takes only the folder.",
     default: "",
   },
   ttl: {
@@ -39,7 +39,7 @@ const FIELDS = {
   merge: {
     type: "bool",
     description:
-      "Keep a later end that the holder has. A share without an end also replaces the holder's other role, which needs delete on that one.",
+      "Keep a later end that the holder has. A share without an end also replaces the holder's other roles, which needs delete on those.",
     default: false,
   },
   credential: {

@@ -132,7 +132,7 @@ export class AccessCheck {
     const pathOf = (type: string, id: string): string =>
       type === "policy" ? policyPath(namespace, id) : `${namespace}identity/${type}/id/${id}`;
     const needed = new Set([pathOf(holder.kind, holder.id)]);
-    for (const other of role === "editor" ? this.#source.all(SHARES) : []) {
+    for (const other of role === "editor" || role === "proposer" ? this.#source.all(SHARES) : []) {
       const at = String(other.body["folder"]);
       const isRelated = other.namespace === namespace && (at.startsWith(folder) || folder.startsWith(at));
       if (isRelated && other.body["role"] === "approver") needed.add(other.path);

@@ -81,6 +81,8 @@ export const pathReferences: PathDefinition = definePath({
   },
   comparison: { uncompared: ["keys"] },
   trash: { restore },
+  // A read shows the text around the sources, and whether two values are equal.
+  withoutValues: { operations: ["list"] },
   fields,
   operations: {
     read: { summary: "Show what a secret follows, and what follows it.", handler: (c, _r, f) => read(scoped(c), f) },
