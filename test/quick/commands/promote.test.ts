@@ -383,3 +383,58 @@ describe("kv diff", () => {
     });
   });
 });
+
+describe("a proposer", () => {
+  it("sees keys, and asks for each change without a comparison", async () => {
+    const site = await open();
+    const [{ token }, bob] = [await site.person("pia"), await site.person("bob")];
+    const asPia = (line: string) => ({ line, token });
+    const before = await site.session(
+      "kv share secret/staging pia viewer",
+      "kv share secret/prod pia proposer",
+      asPia("kv patch -approval-reason=why secret/prod/db POOL=5"),
+    );
+    await site.write("sys/shares/secret/prod/approver:person:bob", {});
+    const shown = await site.session(
+      asPia("kv get -keys secret/prod/db"),
+      asPia("kv search -keys own"),
+      asPia(`kv promote -plan ${FOLDERS}`),
+      asPia("kv promote -plan secret/prod/ secret/staging/"),
+    );
+    expect(`${before}\n${shown}`).toMatchInlineSnapshot(`
+      "$ kv share secret/staging pia viewer
+      Add pia as viewer of secret/staging/
+      Success! Shared secret/staging/ with pia as viewer.
+      $ kv share secret/prod pia proposer
+      ! WARNING! A proposer needs an approver, and so can change nothing in secret/prod/ yet. Name one with: strongroom kv protect secret/prod/ NAME
+      Add pia as proposer of secret/prod/
+      Success! Shared secret/prod/ with pia as proposer.
+      $ kv patch -approval-reason=why secret/prod/db POOL=5
+      ! PATCH secret/data/prod/db: 403 * permission denied: a proposer changes secrets only with an approval, and this folder has no approver: ask its owner to name one with kv protect
+      exit 2
+      $ kv get -keys secret/prod/db
+      Keys
+      OWN
+      PASSWORD
+      PORT
+      $ kv search -keys own
+      Secret | Keys
+      secret/prod/db | OWN
+      $ kv promote -plan secret/staging/ secret/prod/
+      Secret | Key | State | Note
+      secret/prod/db | PASSWORD | hidden | it has a value there that you cannot compare
+      secret/prod/db | POOL | missing
+      secret/prod/db | PORT | hidden | it has a value there that you cannot compare
+      secret/prod/jobs/mail (new) | HOST | missing
+      $ kv promote -plan secret/prod/ secret/staging/
+      ! Your token may not read secret/prod/db, so it cannot be compared.
+      exit 2"
+    `);
+    expect((await site.run("kv share secret/prod")).out).toMatch(/pia +person +proposer +share of/);
+    const line = `kv promote -yes -format=json -approval-reason=why -key=PASSWORD -missing ${FOLDERS}`;
+    const { request_id: id } = await site.json<{ request_id: string }>(asPia(line));
+    await site.write("sys/control-group/authorize", { accessor: id }, { token: bob.token });
+    expect(await site.get("prod/db")).toEqual({ PASSWORD: "hunter2", PORT: "5432", OWN: "1", POOL: "20" });
+    expect(await site.get("prod/jobs/mail")).toEqual({ HOST: "smtp" });
+  });
+});

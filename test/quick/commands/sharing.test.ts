@@ -102,13 +102,13 @@ describe("kv share", () => {
     ];
     expect(await site.session(...lines.map((line) => `kv share ${line}`))).toMatchInlineSnapshot(`
       "$ kv share secret/shop ann
-      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|editor
+      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|proposer|editor
       exit 1
       $ kv share secret/shop ann owner
-      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|editor
+      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|proposer|editor
       exit 1
       $ kv share -for=1h secret/shop
-      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|editor
+      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|proposer|editor
       exit 1
       $ kv share -subject=a/b secret/shop ann viewer
       ! -subject and -path need -app=METHOD.

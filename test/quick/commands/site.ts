@@ -23,7 +23,7 @@ const RANDOM: readonly (readonly [RegExp, string])[] = [
   [/\b[0-9A-Za-z]{24}\b/g, "<accessor>"],
   [/\b(?:[0-9A-Za-z]{22}|[0-9a-f]{12})\b/g, "<id>"],
   [/\b[0-9a-f]{16}\b/g, "<id>"],
-  [/(?<=-(?:viewer|editor|approver)-)[0-9a-f]{8}\b/g, "<id>"],
+  [/(?<=-(?:viewer|proposer|editor|approver)-)[0-9a-f]{8}\b/g, "<id>"],
 ];
 
 /** `time` is that of the node. The commands have the machine's. */

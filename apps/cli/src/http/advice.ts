@@ -42,6 +42,8 @@ export function hintFor(refused: Refused, advice: Advice): string | undefined {
   const { status, code, subcode } = refused;
   if (subcode === "approval_required")
     return advice.gate ?? "Ask for it with -approval-reason=TEXT. Add -approval-wait to wait for it.";
+  // Its message has the next step.
+  if (subcode === "no_approver") return undefined;
   if (subcode === "root_namespace_only") return "Leave out -namespace, and unset VAULT_NAMESPACE.";
   if (status === 501) return "Initialize the cluster with: strongroom operator init";
   if (status === 403) return denialHint(refused, advice);

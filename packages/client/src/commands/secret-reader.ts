@@ -25,10 +25,13 @@ interface BatchResult {
 
 export class SecretReader {
   readonly #api: Pick<Api, "call">;
+  readonly #depth: number | undefined;
   #hasBatches = true;
 
-  constructor(api: Pick<Api, "call">) {
+  /** `depth` is for a reader of paths below `subkeys/`. */
+  constructor(api: Pick<Api, "call">, { depth }: { readonly depth?: number } = {}) {
     this.#api = api;
+    this.#depth = depth;
   }
 
   /** Returns a result for each of at most `BATCH_READS` reads. Throws `RemoteError`. */
@@ -58,14 +61,17 @@ export class SecretReader {
   async #batch(reads: readonly SecretRead[]): Promise<readonly BatchResult[]> {
     if (!this.#hasBatches || reads.length < 2) return [];
     const versions = reads.some(({ version }) => version !== 0) ? reads.map(({ version }) => version) : undefined;
-    const body = JSON.stringify({ paths: reads.map(({ path }) => path), versions });
+    const body = JSON.stringify({ paths: reads.map(({ path }) => path), versions, depth: this.#depth });
     const { status, json } = await this.#api.call({ method: "POST", path: "sys/batch-read", body }, NO_BATCH);
     if (NO_BATCH.includes(status)) this.#hasBatches = false;
     return (json?.data?.["results"] ?? []) as readonly BatchResult[];
   }
 
   async #single({ path, version }: SecretRead): Promise<ReadResult> {
-    const query = version === 0 ? {} : { version: String(version) };
+    const query = {
+      ...(version !== 0 && { version: String(version) }),
+      ...(this.#depth !== undefined && { depth: String(this.#depth) }),
+    };
     const { status, json } = await this.#api.call({ method: "GET", path, query }, [403, 404]);
     return status === 403 ? "denied" : (json?.data ?? undefined);
   }

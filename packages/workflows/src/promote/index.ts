@@ -1,6 +1,6 @@
 /** Compares secrets by key, and turns the differences into a change. */
 export { byStage, type Cell, type Held, type Row, rowId, rowsOf } from "./comparison.ts";
-export { noteOf, type Offer, type Offers, offersBetween, staleKeys } from "./offers.ts";
+export { noteOf, type Offer, type Offers, offersBetween, replaces, staleKeys } from "./offers.ts";
 export {
   CHANGE_SECRETS_MAX,
   type ChangedSecret,

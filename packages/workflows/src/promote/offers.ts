@@ -5,7 +5,7 @@ import { type Column, parentOf, readSurroundings, type Surroundings, secretNameO
 /** Returns the environment variable that `run` makes of each key, if it reads the folder of the secret `path`. */
 export type VariableNamer = (path: string, keys: readonly string[]) => ReadonlyMap<string, string>;
 
-/** A key of the source that the destination lacks, or has with another value. */
+/** A key of the source that the destination lacks, or may have with another value. */
 export type Offer = {
   /** The secret's name below the folders. Empty if two secrets are compared. */
   readonly name: string;
@@ -14,6 +14,8 @@ export type Offer = {
   readonly follows: { readonly from: string | undefined; readonly to: string | undefined };
 } & (
   | { readonly state: "missing" | "differs" }
+  /** The destination has the key, and the token may not read its value. */
+  | { readonly state: "hidden" }
   /** The destination's secret is deleted, destroyed or in the trash. */
   | { readonly state: "deleted" }
   /** The destination has the key's variable already. `holder` names that key, as in `mail#PASSWORD`. */
@@ -37,13 +39,14 @@ export async function offersBetween(from: Column, to: Column, variablesOf: Varia
   const holders = holdersOf(around.keys, variablesOf);
   const offers = differences.flatMap(({ name, sourceKeys, added, changed }) => {
     const secret = secretNameOf(to, name);
-    const isDeleted = to.secrets.get(name)?.state === "deleted" || around.trashed.has(secret);
+    const target = to.secrets.get(name)?.state;
+    const isDeleted = target === "deleted" || around.trashed.has(secret);
     const variables = variablesOf(secret, sourceKeys);
     const isAdded = new Set(added);
     return [...added, ...changed].sort().map((key): Offer => {
       const follows = { from: around.sourceFollows.get(name)?.get(key), to: around.follows.get(name)?.get(key) };
       const offer = { name, key, follows };
-      if (!isAdded.has(key)) return { ...offer, state: "differs" };
+      if (!isAdded.has(key)) return { ...offer, state: target === "outline" ? "hidden" : "differs" };
       if (isDeleted) return { ...offer, state: "deleted" };
       const variable = variables.get(key);
       const holder = variable === undefined ? undefined : holders.get(parentOf(secret) + variable);
@@ -54,11 +57,17 @@ export async function offersBetween(from: Column, to: Column, variablesOf: Varia
   return { offers, isNew: !around.exists, unseen: around.unseen, knowsReferences: around.knowsReferences };
 }
 
+/** True if the destination's secret has the key already. */
+export function replaces({ state }: Offer): boolean {
+  return state === "differs" || state === "hidden";
+}
+
 /** Returns what a person must know before choosing the key, or an empty text. */
 export function noteOf(offer: Offer): string {
   const { from, to } = offer.follows;
   return [
     offer.state === "deleted" && "the secret is deleted: restore it first",
+    offer.state === "hidden" && "it has a value there that you cannot compare",
     offer.state === "elsewhere" && `${offer.holder} sets ${offer.variable}`,
     to !== undefined && `follows ${to}, which will replace the promoted value`,
     from !== undefined && `the source follows ${from}; only its value is promoted`,
@@ -77,14 +86,14 @@ export function staleKeys(
   return Object.keys(chosen).filter((key) => !isKept(key));
 }
 
-/** A destination whose values the token cannot read is not compared. */
+/** All keys may differ from a destination of which the token sees only the keys. One that it cannot see is not compared. */
 function differencesOf(from: Column, to: Column) {
   return [...from.secrets].flatMap(([name, source]) => {
     const target = to.secrets.get(name) ?? { state: "missing" };
-    if (source.state !== "present" || target.state === "outline" || target.state === "unreadable") return [];
+    if (source.state !== "present" || target.state === "unreadable") return [];
     const stored = "data" in target ? target.data : {};
     const sourceKeys = Object.keys(source.data);
-    const keys = staleKeys(source.data, stored);
+    const keys = target.state === "outline" ? sourceKeys : staleKeys(source.data, stored);
     const added = keys.filter((key) => !Object.hasOwn(stored, key));
     const changed = keys.filter((key) => Object.hasOwn(stored, key));
     return keys.length === 0 ? [] : { name, sourceKeys, added, changed };

@@ -118,7 +118,7 @@ async function readFollows(column: Column, names: readonly string[]): Promise<Fo
   const follows = new Map<string, ReadonlyMap<string, string>>();
   if (!folder.hasVersions) return follows;
   const start = sectionOf(folder, "references");
-  const present = names.filter((name) => column.secrets.get(name)?.state === "present");
+  const present = names.filter((name) => "data" in (column.secrets.get(name) ?? {}));
   // A list saves a request for each secret without a reference. A token that may not list asks for all.
   const listed = new Map<string, ReadonlyMap<string, unknown> | undefined>();
   await inTurns(foldersOf(column, present), async (each) => {

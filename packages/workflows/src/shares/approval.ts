@@ -5,12 +5,12 @@ import type { Folder } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
 import { requireHolder } from "./recipients.ts";
 import {
-  givesAccess,
   listShares,
   named,
   type Outcome,
   type Recipient,
   type RunOptions,
+  readsValues,
   recipientOf,
   removal,
   run,
@@ -85,7 +85,7 @@ async function blindApprovers(
   approvers: readonly Recipient[],
 ): Promise<readonly string[]> {
   const readers = new Set<string>();
-  for (const { to } of shares.filter((each) => givesAccess(each) && path.startsWith(each.folder))) {
+  for (const { to } of shares.filter((each) => readsValues(each) && path.startsWith(each.folder))) {
     const { people = [], groups = [] } = (await membersOf(api, to).catch(orDenied)) ?? {};
     for (const id of [to.id, ...people, ...groups]) readers.add(id);
   }
@@ -97,9 +97,9 @@ async function blindApprovers(
     );
 }
 
-/** Names the editors whose changes nobody can approve. */
+/** Names the editors and proposers whose changes nobody can approve. */
 function stuckEditors(shares: readonly Share[], path: string, approvers: readonly Recipient[]): readonly string[] {
-  const editors = shares.filter(({ role }) => role === "editor");
+  const editors = shares.filter(({ role, to }) => role === "editor" || (role === "proposer" && to.kind === "person"));
   return editors.flatMap(({ to }) => {
     if (to.kind === "application")
       return `The application ${to.name} cannot ask for approval, so it can no longer write in ${path}.`;

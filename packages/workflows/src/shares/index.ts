@@ -13,6 +13,6 @@ export { addMembers, listMembers, type Removal, removeMembers } from "./group-me
 export { type ListedShare, roleText } from "./listed-shares.ts";
 export { finishMove, type Move, type MovePlan, moveShares, planMove } from "./move.ts";
 export { EARLIER_VALUES, markDue, type Reads, readsBy } from "./reads.ts";
-export { NAME_PREFIX, named, type Outcome, type Recipient, type Role } from "./share.ts";
+export { NAME_PREFIX, named, type Outcome, type Recipient, ROLES, type Role } from "./share.ts";
 export { share, type Unshared, unshare } from "./share-folder.ts";
 export { endedText, remainingWays, UNCHECKED_WAYS, unreviewedLines, type Ways } from "./ways.ts";

@@ -46,14 +46,18 @@ export async function listedShares(
   }
   return giving.map(({ to, role, folder: at, end, state }) => {
     const holders = (found ?? []).filter(({ rules }) => rules.some(({ share }) => share?.id === to.id));
-    const isKnownApplication = to.kind === "application" && found !== undefined;
+    // A proposer is no reader, so `who-can` may say nothing about it.
+    const reads = role !== "proposer";
+    const isKnownApplication = to.kind === "application" && found !== undefined && (reads || holders.length > 0);
     const method = isKnownApplication
       ? (roleAmong(holders)?.slice("auth/".length).split("/role/")[0] ?? "token")
       : undefined;
     // An application's tokens expire, or end with the offboarding of their maker.
     const isOver = state === "deleted" || (isKnownApplication && holders.length === 0);
     const ways =
-      readers && state === "enabled" ? waysOf(to, readers, { userMounts, holders: holding.get(to.id) }) : undefined;
+      reads && readers && state === "enabled"
+        ? waysOf(to, readers, { userMounts, holders: holding.get(to.id) })
+        : undefined;
     const scope = at.length > folder.path.length ? at : folder.path;
     const limits = ways ? limitsOf({ ...folder, path: scope }, ways) : { denied: false, except: [] };
     return { ...to, role, folder: at, method, end: isOver ? "over" : end || "never", ...limits };

@@ -14,14 +14,17 @@ import {
   type Recipient,
   type Role,
   type RunOptions,
+  readsValues,
   recipientOf,
   removal,
   run,
+  type Share,
   type Step,
   type StoredShare,
   sharesAround,
   writing,
 } from "./share.ts";
+import { shellWord } from "./shell-word.ts";
 import { remainingWays } from "./ways.ts";
 
 export interface Wish extends RunOptions {
@@ -43,7 +46,7 @@ export interface Unshared extends Outcome {
   readonly isReviewed: boolean;
 }
 
-/** A share without an end replaces the recipient's other role. Throws `SharingError` if the share may not be made. */
+/** A share without an end replaces the recipient's other roles. Throws `SharingError` if the share may not be made. */
 export async function share(api: Api, wish: Wish): Promise<Outcome & { readonly to: Recipient }> {
   const { folder, role, ttlSeconds = 0 } = wish;
   const shares = await sharesAround(api, folder.path);
@@ -64,12 +67,12 @@ export async function share(api: Api, wish: Wish): Promise<Outcome & { readonly 
   const given = writing(api, { folder: folder.path, role, to }, { ttl: ttlSeconds, merge: true });
   const outcome = await run(lasts && replaced.length === 0 ? [] : [given], wish);
   const removed = wish.plans || replaced.length === 0 ? replaced : await endedAmong(api, folder, to, replaced);
-  const wider =
-    role === "viewer" ? shares.filter((each) => !removed.includes(each) && folder.path.startsWith(each.folder)) : [];
+  const others = shares.filter((each) => !removed.includes(each));
+  const wider = await widerShares(api, others, { folder: folder.path, role, to });
   return {
     to,
     steps: [...(lasts ? [] : outcome.steps), ...removed.map((each) => removal(api, each).text)],
-    notes: [...outcome.notes, ...(await editingShares(api, wider, to)), ...folderWarnings],
+    notes: [...outcome.notes, ...wider, ...unprotectedNotes(shares, wish), ...folderWarnings],
   };
 }
 
@@ -152,13 +155,31 @@ function recipientAt(
   return recipient;
 }
 
-/** Says so if a new viewer stays an editor through one of `shares`. */
-async function editingShares(api: Api, shares: readonly StoredShare[], to: Recipient): Promise<readonly string[]> {
+/** Says so if a new viewer still writes, or a new proposer still reads, through one of `shares`. */
+async function widerShares(
+  api: Api,
+  shares: readonly StoredShare[],
+  { folder, role, to }: Share,
+): Promise<readonly string[]> {
+  const isWider = (other: Share): boolean => readsValues(other) && role !== "editor" && other.role !== role;
   const notes: string[] = [];
-  for (const other of shares.filter(({ role }) => role === "editor")) {
+  for (const other of shares.filter((each) => isWider(each) && folder.startsWith(each.folder))) {
+    const article = other.role === "editor" ? "an" : "a";
     const { people, groups } = (await membersOf(api, other.to).catch(orDenied)) ?? {};
     if (people?.has(to.id) || groups?.has(to.id))
-      notes.push(`The share of ${other.folder} with ${named(other.to)} still makes ${named(to)} an editor here.`);
+      notes.push(
+        `The share of ${other.folder} with ${named(other.to)} still makes ${named(to)} ${article} ${other.role} here.`,
+      );
   }
   return notes;
+}
+
+/** Says where a new proposer cannot ask for a change. */
+function unprotectedNotes(shares: readonly StoredShare[], { folder: { path }, role }: Wish): readonly string[] {
+  const guarded = new Set(shares.flatMap((each) => (each.role === "approver" ? each.folder : [])));
+  if (role !== "proposer" || guarded.values().some((folder) => path.startsWith(folder))) return [];
+  const where = guarded.size === 0 ? `nothing in ${path} yet` : `only the secrets in ${[...guarded].join(", ")}`;
+  return [
+    `A proposer needs an approver, and so can change ${where}. Name one with: strongroom kv protect ${shellWord(path)} NAME`,
+  ];
 }

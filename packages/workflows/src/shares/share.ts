@@ -1,7 +1,9 @@
 /** The shares that the server keeps, and the steps that change them. */
 import { type Api, remove, SharingError, write } from "../api.ts";
 
-export type Role = "viewer" | "editor";
+export const ROLES = ["viewer", "proposer", "editor"] as const;
+
+export type Role = (typeof ROLES)[number];
 
 export interface Recipient {
   readonly kind: "person" | "group" | "application" | "policy";
@@ -76,7 +78,7 @@ export interface RunOptions {
 /** Begins the names of the policies of applications. */
 export const NAME_PREFIX = "share/";
 
-const APPLICATION = /^share\/([a-z0-9-]{1,64})-(?:viewer|editor)-[0-9a-z]{1,32}$/;
+const APPLICATION = /^share\/([a-z0-9-]{1,64})-(?:viewer|proposer|editor)-[0-9a-z]{1,32}$/;
 
 /** Throws `SharingError` if the cluster keeps no shares. */
 export async function listShares(
@@ -146,9 +148,13 @@ export async function run(
   return { steps: steps.map(({ text }) => text), notes: [...new Set([...warnings, ...notes])] };
 }
 
-/** True for a viewer's or an editor's share. */
+/** True for any share but an approver's. */
 export function givesAccess<T extends Share>(share: T): share is T & { readonly role: Role } {
   return share.role !== "approver";
+}
+
+export function readsValues({ role }: Share): boolean {
+  return role === "viewer" || role === "editor";
 }
 
 /** Names a recipient in a sentence. */

@@ -16,9 +16,12 @@ export interface ComparedPlaces {
 export type ReadSecret = Held & { readonly metadata?: ChangedSecret["seen"] };
 
 interface Body {
-  readonly data: Readonly<Record<string, unknown>> | null;
+  readonly data?: Readonly<Record<string, unknown>> | null;
+  readonly subkeys?: Readonly<Record<string, unknown>> | null;
   readonly metadata?: NonNullable<ChangedSecret["seen"]>;
 }
+
+type ReadResult = Awaited<ReturnType<SecretReader["read"]>>[number];
 
 /** `unknown`: nothing is there, or the token cannot tell. */
 type Kind = "folder" | "secret" | "unknown";
@@ -50,25 +53,31 @@ export async function namesBelow(api: ServerApi, folder: KvPath): Promise<readon
   return (await scan(api, endpoint(folder, "metadata"))).body.data?.["keys"] as readonly string[];
 }
 
-/** Reads the secrets that have the names below `place`. Throws `RemoteError` if the token may not read one. */
+/**
+ * Reads the secrets that have the names below `place`. With `orKeys`, one that the token may not read is returned as an outline.
+ * Throws `RemoteError` if that is refused too.
+ */
 export async function readBelow(
   api: ServerApi,
   place: KvPath,
   names: readonly string[],
+  { orKeys = false }: { readonly orKeys?: boolean } = {},
 ): Promise<ReadonlyMap<string, ReadSecret>> {
-  const reader = new SecretReader(api);
-  const found = new Map<string, ReadSecret>();
-  for (let start = 0; start < names.length; start += BATCH_READS) {
-    const batch = names.slice(start, start + BATCH_READS);
-    const results = await reader.read(batch.map((name) => ({ path: endpoint(place, "data") + name, version: 0 })));
-    for (const [index, name] of batch.entries()) {
-      const result = results[index];
-      if (result === "denied")
-        throw new RemoteError(`Your token may not read ${nameOf(place)}${name}, so it cannot be compared.`, 403);
-      found.set(name, secretOf(result && (place.versioned ? (result as unknown as Body) : { data: result })));
-    }
-  }
-  return found;
+  const values = await readAll(new SecretReader(api), endpoint(place, "data"), names);
+  const hidden = orKeys && place.versioned ? names.filter((name) => values.get(name) === "denied") : [];
+  const outlines = await readAll(new SecretReader(api, { depth: 1 }), endpoint(place, "subkeys"), hidden);
+  const secretNamed = (name: string): ReadSecret => {
+    const isOutline = outlines.has(name);
+    const result = (isOutline ? outlines : values).get(name);
+    if (result === "denied")
+      throw new RemoteError(`Your token may not read ${nameOf(place)}${name}, so it cannot be compared.`, 403);
+    if (result === undefined) return { state: "missing" };
+    if (!place.versioned) return { state: "present", data: result };
+    const { subkeys, data = subkeys, metadata } = result as Body;
+    // The response for a deleted version has its metadata, and null in place of its values.
+    return data == null ? { state: "deleted" } : { state: isOutline ? "outline" : "present", data, metadata };
+  };
+  return new Map(names.map((name) => [name, secretNamed(name)]));
 }
 
 /** Returns the keys and values of a secret. One that is missing or deleted has none. */
@@ -76,10 +85,18 @@ export function dataOf(secret: ReadSecret | undefined): Readonly<Record<string, 
   return secret !== undefined && "data" in secret ? secret.data : {};
 }
 
-/** The response for a deleted version has its metadata, and null in place of its values. */
-function secretOf(body: Body | undefined): ReadSecret {
-  if (body === undefined) return { state: "missing" };
-  return body.data === null ? { state: "deleted" } : { state: "present", data: body.data, metadata: body.metadata };
+async function readAll(
+  reader: SecretReader,
+  start: string,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, ReadResult>> {
+  const found = new Map<string, ReadResult>();
+  for (let first = 0; first < names.length; first += BATCH_READS) {
+    const batch = names.slice(first, first + BATCH_READS);
+    const results = await reader.read(batch.map((name) => ({ path: start + name, version: 0 })));
+    for (const [index, name] of batch.entries()) found.set(name, results[index]);
+  }
+  return found;
 }
 
 /** `typed` has the last slash, which `-mount` drops. */

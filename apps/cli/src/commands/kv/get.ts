@@ -1,13 +1,14 @@
 import { envLines, folderVariables, loadsCodeInShell, shellLines, variablesOf } from "@strongroom/variables";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
-import { endpoint, holdsSecrets, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
+import { endpoint, holdsSecrets, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { readSecrets } from "../../http/kv-secret.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { secretNotFound } from "../../output/not-found.ts";
-import { display, keyValueTable, print } from "../../output/output.ts";
+import { display, keyValueTable, print, printKeys } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { withoutControls } from "../../output/stream-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 type Lines = (variables: ReadonlyMap<string, string>) => string;
@@ -26,6 +27,7 @@ export const kvGet: Command = defineApiCommand({
 
   strongroom kv get secret/app
   strongroom kv get -mount=secret -field=password -version=3 app
+  strongroom kv get -keys secret/app
   strongroom kv get -format=env secret/shop/ > .env
   eval "$(strongroom kv get -format=shell secret/app)"`,
   flags: {
@@ -37,6 +39,7 @@ export const kvGet: Command = defineApiCommand({
     ...FIELD_FLAG,
     ...MOUNT_FLAG,
     version: { kind: "integer", help: "Version to read.", default: "the newest" },
+    keys: { kind: "switch", help: "List only the names of the keys, which a proposer may see too." },
     prefix: {
       kind: "string",
       value: "TEXT",
@@ -57,6 +60,12 @@ export const kvGet: Command = defineApiCommand({
     const connection = readConnection();
     const api = new ServerApi(connection);
     const target = await kvPath(api, positional[0] ?? "", flags.mount);
+    if (flags.keys) {
+      if (lines !== undefined || flags.field !== undefined || connection.wrapTtl !== undefined)
+        throw new LocalError("-keys does not go with -field, -wrap-ttl, or the formats env and shell.");
+      const keys = await readKeys(api, target, flags.version);
+      return printKeys(context, format, { data: { keys: format === "table" ? keys.map(withoutControls) : keys } });
+    }
     if (lines !== undefined && positional[0]?.endsWith("/") && (await holdsSecrets(api, target))) {
       if ((flags.version ?? connection.wrapTtl ?? connection.preview) !== undefined)
         throw new LocalError("-version, -wrap-ttl and the -output options need one secret, not a folder.");
@@ -91,6 +100,16 @@ export const kvGet: Command = defineApiCommand({
     return print(context, format, { body, fields: data ?? {}, table }, flags.field);
   },
 });
+
+/** Reads no value, so the client does not count as one that knows them. */
+async function readKeys(api: ServerApi, target: KvPath, version: number | undefined): Promise<readonly string[]> {
+  if (!target.versioned)
+    throw new LocalError(`The secrets of ${target.mount} are not versioned, so -keys does not apply.`);
+  const query = { depth: "1", ...(version !== undefined && { version: String(version) }) };
+  const response = await api.call({ method: "GET", path: endpoint(target, "subkeys"), query }, [404]);
+  if (response.status === 404) throw await secretNotFound(api, target, response);
+  return Object.keys(response.json?.data?.["subkeys"] ?? {}).sort();
+}
 
 /** Shows stored values unchanged, even if a key looks like the name of a duration. */
 function dataText(data: Readonly<Record<string, unknown>>): string {

@@ -57,9 +57,9 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
           `No value found at ${nameOf(found)}. Create it with: strongroom kv put ${nameOf(found)} KEY=VALUE`,
           404,
         );
-      // A gate, or an approver's refusal, would stop the other way too.
-      const isDenied =
-        error.status === 403 && error.refusal !== undefined && error.refusal.subcode !== "approval_required";
+      // A gate, a missing approver or an approver's refusal would stop the other way too.
+      const isAboutApproval = ["approval_required", "no_approver"].includes(error.refusal?.subcode ?? "");
+      const isDenied = error.status === 403 && error.refusal !== undefined && !isAboutApproval;
       if (method !== undefined || !isDenied) throw error;
       context.terminal.error(
         'This token may not patch, so the secret is read and written back instead. To avoid this, grant the "patch" capability.\n',

@@ -1,5 +1,12 @@
 /** The command `kv promote`. */
-import { CHANGE_SECRETS_MAX, type ChangedSecret, changeBody, noteOf, type Offer } from "@strongroom/workflows/promote";
+import {
+  CHANGE_SECRETS_MAX,
+  type ChangedSecret,
+  changeBody,
+  noteOf,
+  type Offer,
+  replaces,
+} from "@strongroom/workflows/promote";
 import type { AppliedSecret } from "@strongroom/workflows/responses";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
@@ -27,7 +34,7 @@ export const kvPromote: Command = defineApiCommand({
 
 A key is not missing if its secret in TO is deleted, or if another secret of that folder sets the same variable for \`run\`.
 
-The chosen keys are saved as one change, all or none. If someone has changed one of them in TO meanwhile, nothing is saved. In a protected folder the change waits, and the last approval applies it. The token must be allowed to read both sides, and TO needs versions.
+The chosen keys are saved as one change, all or none. If someone has changed one of them in TO meanwhile, nothing is saved. In a protected folder the change waits, and the last approval applies it. The token must be allowed to read FROM, and TO needs versions. A proposer of TO cannot compare values, so each key that TO has is listed as hidden.
 
 The exit code is 0 if the change was applied or nothing was to do, and 3 if it waits for approval.
 
@@ -108,7 +115,7 @@ function planText({ from, to, offers, targets }: Plan, chosen: readonly Offer[] 
   const rows = offers.map((offer) => {
     const { name, key, state } = offer;
     const isNew = state !== "deleted" && targets.get(name)?.state === "missing";
-    const action = picked.has(offer) ? (state === "differs" ? "replace" : "add") : "skip";
+    const action = picked.has(offer) ? (replaces(offer) ? "replace" : "add") : "skip";
     const secret = nameOf(to) + name + (isNew ? " (new)" : "");
     return [secret, key, state, ...(chosen ? [action] : []), ...(hasNotes ? [noteOf(offer)] : [])];
   });
@@ -121,7 +128,7 @@ function planBody({ from, to, offers }: Plan, chosen: readonly Offer[]): object 
   const keys = offers.map((offer) => ({
     secret: nameOf(to) + offer.name,
     key: offer.key,
-    kind: offer.state === "differs" ? "changed" : "added",
+    kind: replaces(offer) ? "changed" : "added",
     state: offer.state,
     chosen: picked.has(offer),
     ...(offer.state === "elsewhere" && { set_by: offer.holder }),

@@ -1,5 +1,5 @@
 /** Finds out which keys a person wants to promote. The command never chooses one itself. */
-import { noteOf, type Offer } from "@strongroom/workflows/promote";
+import { noteOf, type Offer, replaces } from "@strongroom/workflows/promote";
 import { LocalError } from "../../errors.ts";
 import { nameOf } from "../../http/kv-path.ts";
 import { confirm } from "../../input/question.ts";
@@ -61,7 +61,7 @@ export async function decide(
 async function askForEach(terminal: Terminal, plan: Plan, { force }: Wishes): Promise<readonly Offer[]> {
   const chosen: Offer[] = [];
   for (const offer of plan.offers.filter((each) => force || !needsForce(each))) {
-    const [verb, note] = [offer.state === "differs" ? "Replace" : "Add", noteOf(offer)];
+    const [verb, note] = [replaces(offer) ? "Replace" : "Add", noteOf(offer)];
     const question = `${verb} ${JSON.stringify(offer.key)} in ${nameOf(plan.to)}${offer.name}${note && ` (${note})`}?`;
     const answer = await terminal.ask?.(`${withoutControls(question)} [y/N]: `);
     if (answer === undefined) throw new LocalError("Nothing was changed: the input has ended without an answer.");

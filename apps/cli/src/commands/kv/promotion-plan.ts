@@ -27,7 +27,10 @@ export async function readPlan(api: ServerApi, given: Parameters<typeof findPlac
   if (nameOf(from) === nameOf(to)) throw new LocalError("FROM and TO are the same.");
   if (areFolders && nameOf(to).startsWith(nameOf(from))) throw new LocalError("TO is inside the folder FROM.");
   const names = areFolders ? await namesBelow(api, from) : [""];
-  const [sources, targets] = await Promise.all([readBelow(api, from, names), readBelow(api, to, names)]);
+  const [sources, targets] = await Promise.all([
+    readBelow(api, from, names),
+    readBelow(api, to, names, { orKeys: true }),
+  ]);
   if (![...sources.values()].some(({ state }) => state === "present"))
     throw new RemoteError(`No secret found at ${nameOf(from)}`, 404);
   const [source, target] = await Promise.all([columnOf(api, from, sources), columnOf(api, to, targets)]);

@@ -6,6 +6,7 @@ import {
   METHODS,
   type Method,
   named,
+  ROLES,
   roleText,
   share,
   shareWithApplication,
@@ -32,12 +33,13 @@ const YEAR_MS = 366 * 86_400_000;
 const METHOD_NAMES: readonly string[] = Object.keys(METHODS);
 
 export const kvShare: Command = defineApiCommand({
-  usage: "[options] FOLDER [NAME viewer|editor]",
-  description: `Shares a folder with a person or a group. To share it with an application, add -app. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. With only FOLDER, the command lists who has access, also through other policies.
+  usage: "[options] FOLDER [NAME viewer|proposer|editor]",
+  description: `Shares a folder with a person or a group. To share it with an application, add -app. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. A proposer sees the names of secrets and keys, but no value, and asks the approvers of \`kv protect\` for each change. With only FOLDER, the command lists who has access, also through other policies.
 
-Sharing never shortens other access. Without -for, it replaces the other role. If a policy denies this person the folder, or requires approval there, that still applies. The command can be repeated. If a person and a group have the same NAME, give person:NAME or group:NAME. With application:NAME, an existing application gets a further folder.
+Sharing never shortens other access. Without -for, it replaces the other roles. If a policy denies this person the folder, or requires approval there, that still applies. The command can be repeated. If a person and a group have the same NAME, give person:NAME or group:NAME. With application:NAME, an existing application gets a further folder.
 
   strongroom kv share secret/shop ann editor
+  strongroom kv share secret/shop/prod developers proposer
   strongroom kv share -for=8h secret/shop support viewer
   strongroom kv share -app=token secret/shop web viewer
   strongroom kv share -app=kubernetes -subject=shop/web secret/shop web viewer
@@ -72,11 +74,12 @@ Sharing never shortens other access. Without -for, it replaces the other role. I
     },
   },
   positional: { min: 1, max: 3 },
-  async run(context, { readConnection, flags, format, positional: [path = "", name, role] }) {
+  async run(context, { readConnection, flags, format, positional: [path = "", name, typedRole] }) {
+    const role = ROLES.find((each) => each === typedRole);
     const { app: method, subject, plan: plans, field } = flags;
     const isList = name === undefined && (flags.for ?? method) === undefined;
-    if (!isList && (name === undefined || (role !== "viewer" && role !== "editor"))) {
-      throw new LocalError("Give a name and a role: strongroom kv share FOLDER NAME viewer|editor");
+    if (!isList && (name === undefined || role === undefined)) {
+      throw new LocalError("Give a name and a role: strongroom kv share FOLDER NAME viewer|proposer|editor");
     }
     if (method === undefined && (subject ?? flags.path) !== undefined)
       throw new LocalError("-subject and -path need -app=METHOD.");
@@ -94,7 +97,7 @@ Sharing never shortens other access. Without -for, it replaces the other role. I
       await print(context, format, { body: { data: { ...access } }, table: () => accessText(access) }, field);
       return exitCodeOfCheck(access);
     }
-    const wish = { folder, name, role: role === "editor" ? role : "viewer", ttlSeconds, plans } as const;
+    const wish = { folder, name, role: role ?? "viewer", ttlSeconds, plans } as const;
     const success = (whom: string, seconds: number | undefined): string =>
       `Success! Shared ${folder.path} with ${whom} as ${wish.role}${seconds ? ` for ${displayMember("ttl", seconds)}` : ""}.`;
     if (method === undefined) {

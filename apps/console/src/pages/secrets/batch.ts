@@ -24,13 +24,17 @@ interface ReadResult {
 
 /**
  * Returns the `data` of each path: null if there is none, and no entry if the token may not read it. That of a deleted
- * version has its metadata, and null in place of its values.
+ * version has its metadata, and null in place of its values. `depth` is for paths below `subkeys/`.
  */
-export async function readPaths(paths: readonly string[], { may }: Rules): Promise<Map<string, JsonObject | null>> {
+export async function readPaths(
+  paths: readonly string[],
+  { may }: Rules,
+  depth?: number,
+): Promise<Map<string, JsonObject | null>> {
   const found = new Map<string, JsonObject | null>();
   const waiting = paths.filter((path) => may(path, "read"));
   while (waiting.length > 0) {
-    const body = { paths: waiting.splice(0, MAX_READS) };
+    const body = { paths: waiting.splice(0, MAX_READS), ...(depth !== undefined && { depth }) };
     const { results } = await write<{ results: ReadResult[] }>("sys/batch-read", body, { exact: true });
     // The paths beyond the size of one response fit into the next one.
     const hasProgress = results.some(({ error }) => error === undefined);

@@ -13,7 +13,7 @@ import { Table } from "../../components/table.tsx";
 import { counted } from "./retention.ts";
 import { apiPath, type Entry, entryAt, folderOf, hrefOf } from "./store.ts";
 
-const VERBS = { missing: "Add", differs: "Replace", elsewhere: "Add a second" };
+const VERBS = { missing: "Add", differs: "Replace", hidden: "Replace", elsewhere: "Add a second" };
 const FILTERS = { all: "All", missing: "Missing", differs: "Different", equal: "Equal" };
 /** A key can be missing in one folder and differ between two others. */
 const TESTS: Readonly<Record<keyof typeof FILTERS, (row: Row) => boolean>> = {

@@ -80,6 +80,7 @@ export function KeysReview({
   const secrets = writes.map(({ entry, snapshot, data }) => ({
     name: entry.name.slice(folder.name.length),
     changes: changesOf(dataIn(snapshot), data),
+    isBlind: snapshot.state === "unreadable",
   }));
   return (
     <Dialog title={`Save in ${place.path}?`} onClose={onClose}>
@@ -137,10 +138,10 @@ async function planOf(
   return { writes, losses };
 }
 
-function lossesOf({ entry, snapshot }: PlannedWrite, { metadata, config }: Stored): string[] {
+function lossesOf({ entry, snapshot, source }: Edit, { metadata, config }: Stored): string[] {
   const isNew = snapshot.state === "missing" || snapshot.version === 0;
-  const replaced =
-    snapshot.state === "unreadable" && !isNew && "Your token may not read these, so all their keys are replaced";
+  const isWhole = snapshot.state === "unreadable" && !isNew && source === undefined;
+  const replaced = isWhole && "Your token may not read these, so all their keys are replaced";
   if (!entry.hasVersions) return [replaced, !isNew && "The old value is erased"].filter((text) => text !== false);
   const kept = versionsKept(metadata ?? undefined, config);
   const erased = metadata && kept ? erasedByWrite(metadata, kept) : [];

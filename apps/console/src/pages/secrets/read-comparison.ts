@@ -6,7 +6,7 @@ import type { Rules } from "../../api/rules.ts";
 import { type Found, readPaths } from "./batch.ts";
 import { type Names, secretsBelow } from "./names.ts";
 import { isDeleted } from "./retention.ts";
-import { apiPath, dataIn, type Entry, entryAt, snapshotOf, type VersionRead } from "./store.ts";
+import { apiPath, dataIn, type Entry, entryAt, outlineOf, snapshotOf, type VersionRead } from "./store.ts";
 
 /** Each read is audited, so a whole engine is not read for one click. */
 const MAX_SECRETS = 2000;
@@ -42,10 +42,9 @@ export async function readComparison(columns: readonly Entry[], rules: Rules): P
     }),
   );
   const wanted = grid.flat().filter(({ exists }) => exists !== false);
-  const bodies = await readPaths(
-    wanted.map(({ path }) => path),
-    rules,
-  );
+  const pathsOf = (keysOnly: boolean): string[] =>
+    wanted.flatMap(({ path, showsKeysOnly }) => (showsKeysOnly === keysOnly ? path : []));
+  const bodies = new Map([...(await readPaths(pathsOf(false), rules)), ...(await readPaths(pathsOf(true), rules, 1))]);
   const heldAt = ({ entry, exists, showsKeysOnly, path }: (typeof wanted)[number]): Held => {
     const body = bodies.get(path);
     if (exists === false) return { state: "missing" };
@@ -63,7 +62,8 @@ export async function readComparison(columns: readonly Entry[], rules: Rules): P
     const { entry, path } = cell;
     const { state } = heldAt(cell);
     if (state === "present") return { entry, snapshot: snapshotOf(entry, bodies.get(path) ?? {}) };
-    if (state === "outline" || state === "unreadable") return { entry, snapshot: { state: "unreadable" } };
+    if (state === "outline") return { entry, snapshot: { state: "unreadable", ...outlineOf(bodies.get(path) ?? {}) } };
+    if (state === "unreadable") return { entry, snapshot: { state } };
     return { entry, snapshot: { state, ...(entry.hasVersions && { version: versionIn(bodies.get(path)) }) } };
   };
   const held = new Map(grid.map((cells, index) => [names[index] ?? "", cells.map(heldAt)]));

@@ -67,11 +67,12 @@ export function needsPatch({ entry, snapshot, isPatch = false }: Edit, { may }: 
   return isPatch || (snapshot.state === "present" && !may(path, "update") && may(path, "patch"));
 }
 
-/** A change needs a secret with versions, an author who has read it, and a key that differs. */
+/** A change needs a secret with versions, a key that differs, and an author who has read it or promotes to it. */
 function changedSecret({ entry, snapshot, data, source }: Edit): ChangedSecret | undefined {
   const changes = changesOf(dataIn(snapshot), data);
-  if (!entry.hasVersions || snapshot.state === "unreadable" || changes.length === 0) return undefined;
-  const seen = snapshot.state === "present" ? snapshot.times : undefined;
+  const isUnknown = snapshot.state === "unreadable" && source === undefined;
+  if (!entry.hasVersions || isUnknown || changes.length === 0) return undefined;
+  const seen = "times" in snapshot ? snapshot.times : undefined;
   return { path: apiPath(entry, "data"), seen, changes, source };
 }
 

@@ -50,8 +50,11 @@ export type Snapshot =
       readonly state: "unreadable";
       readonly version?: number;
       readonly keys?: readonly string[];
+      readonly times?: VersionRead;
       readonly refusal?: Error;
     };
+
+type Outline = Pick<Extract<Snapshot, { state: "unreadable" }>, "version" | "keys" | "times">;
 
 /** The result of a delete. `newer` is set if nothing was deleted, because another client was first. */
 interface Outcome {
@@ -117,6 +120,12 @@ export function snapshotOf(entry: Entry, body: JsonObject): Snapshot {
   return { state: "present", data: data ?? {}, version: metadata.version, times: metadata };
 }
 
+/** Converts the `data` of a read of `subkeys/`. */
+export function outlineOf(body: JsonObject): Outline {
+  const { subkeys, metadata } = body as unknown as VersionedBody;
+  return { version: metadata.version, keys: Object.keys(subkeys ?? {}), times: metadata };
+}
+
 /** Reads a version, or the newest one. Throws `ApiError` for anything but a 403 or a 404. */
 export async function readSecret(entry: Entry, rules: Rules, version?: number): Promise<Snapshot> {
   const path = apiPath(entry, "data");
@@ -170,17 +179,13 @@ export function isConflict(error: unknown): boolean {
 }
 
 /** Reads what other endpoints tell of a secret whose values the token may not read. */
-async function readOutline(
-  entry: Entry,
-  { may }: Rules,
-  version: number | undefined,
-): Promise<{ version?: number; keys?: string[] }> {
+async function readOutline(entry: Entry, { may }: Rules, version: number | undefined): Promise<Outline> {
   if (!entry.hasVersions) return {};
   const [subkeys, metadata] = [apiPath(entry, "subkeys"), apiPath(entry, "metadata")];
   try {
     const query = { version, depth: 1 };
-    const shape = may(subkeys, "read") && (await orMissing(read<VersionedBody>(subkeys, { query })));
-    if (shape) return { version: shape.metadata.version, keys: Object.keys(shape.subkeys ?? {}) };
+    const shape = may(subkeys, "read") && (await orMissing(read<JsonObject>(subkeys, { query })));
+    if (shape) return outlineOf(shape);
     if (version !== undefined || !may(metadata, "read")) return {};
     return { version: (await orMissing(read<Metadata>(metadata)))?.current_version ?? 0 };
   } catch (error) {

@@ -26,7 +26,11 @@ import { INVITATIONS, InviteDialog } from "../../people/invite.tsx";
 import { Result } from "./result.tsx";
 import { isShared } from "./still-true.ts";
 
-const ROLES = { viewer: "Viewer: reads", editor: "Editor: also changes" };
+const ROLES = {
+  viewer: "Viewer: reads",
+  proposer: "Proposer: sees no value, and asks",
+  editor: "Editor: also changes",
+};
 const TIMES = { "": "No end", "1h": "1 hour", "8h": "8 hours", "168h": "7 days", "720h": "30 days" };
 const TITLES = Object.fromEntries(Object.entries(METHODS).map(([method, { title }]) => [method, title])) as Record<
   Method,
