@@ -24,6 +24,7 @@ const CASES = [
   "a share gives access",
   "a lead connects an application",
   "a lead is refused a credential",
+  "a proposer sees keys, and no value",
   "a deny holds against a share",
   "a share ends by itself",
   "a folder's switch gates a write",

@@ -1,7 +1,7 @@
 /** What the team may rely on, from the requests that the server has acknowledged. It shares no code with the product. */
 
 export type Data = Readonly<Record<string, string>>;
-export type Person = "ann" | "bob" | "admin";
+export type Person = "ann" | "bob" | "pia" | "admin";
 
 export interface Version {
   readonly data: Data;
@@ -69,7 +69,12 @@ export class Ledger {
   protectedFolders = new Set<string>();
   /** Each is a person's name, a space and a folder. */
   shares = new Set<string>();
-  readonly known: Readonly<Record<Person, Set<string>>> = { ann: new Set(), bob: new Set(), admin: new Set() };
+  readonly known: Readonly<Record<Person, Set<string>>> = {
+    ann: new Set(),
+    bob: new Set(),
+    pia: new Set(),
+    admin: new Set(),
+  };
   readonly leavers = new Set<Person>();
   #values = 0;
 

@@ -7,13 +7,20 @@ import { Judge } from "./invariants.ts";
 import { Server } from "./server.ts";
 import { approve, leave, PEOPLE_STEPS } from "./steps/people.ts";
 import { PROMOTION_STEP } from "./steps/promotions.ts";
+import { PROPOSAL_STEPS } from "./steps/proposals.ts";
 import type { Step, StepKind } from "./steps/step.ts";
 import { TRANSFER_STEPS, waitForSchedules } from "./steps/transfers.ts";
 import { VALUE_STEPS } from "./steps/values.ts";
 import type { Tally } from "./tally.ts";
 import { Team } from "./team.ts";
 
-export const KINDS: readonly StepKind[] = [...VALUE_STEPS, ...TRANSFER_STEPS, PROMOTION_STEP, ...PEOPLE_STEPS];
+export const KINDS: readonly StepKind[] = [
+  ...VALUE_STEPS,
+  ...TRANSFER_STEPS,
+  PROMOTION_STEP,
+  ...PROPOSAL_STEPS,
+  ...PEOPLE_STEPS,
+];
 
 const STEPS_MAX = 24;
 /** Steps follow each other after more time than the clocks of two nodes may differ, or at once. */

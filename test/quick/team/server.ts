@@ -19,6 +19,9 @@ export const FOLDERS = [
   "plain/shop/prod/",
 ] as const;
 
+/** Pia is a proposer here. No step moves this folder itself. */
+export const PROPOSED = "secret/shop/";
+
 const SHARES = [
   ...FOLDERS.filter((folder) => !folder.includes("live")).map((folder) => `ann ${folder}`),
   "bob secret/shop/staging/",
@@ -149,7 +152,8 @@ async function setUp(): NonNullable<typeof firstDay> {
     await cluster.write(`sys/mounts/${mount}`, { type: kept === 1 ? "kv" : "kv-v2" });
     if (mount === "small") await cluster.write(`${mount}/config`, { max_versions: kept });
   }
-  for (const person of ["ann", "bob", "cat"]) await cluster.person(person);
+  for (const person of ["ann", "bob", "cat", "pia"]) await cluster.person(person);
+  await cluster.write(`sys/shares/${PROPOSED}proposer:person:pia`);
   for (const [who, folder] of SHARES.map((share) => share.split(" ")))
     await cluster.write(`sys/shares/${folder}editor:person:${who}`);
   for (const folder of PROTECTED) await cluster.write(`sys/shares/${folder}approver:person:cat`);

@@ -40,7 +40,7 @@ export interface Bound {
 export interface Share {
   /** Below `secret/`. */
   folder: string;
-  readonly role: "viewer" | "editor" | "approver";
+  readonly role: "viewer" | "proposer" | "editor" | "approver";
   /** The ID of an entity, the name of a group, or the policy of an application. */
   readonly holder: string;
   readonly endMs: number;

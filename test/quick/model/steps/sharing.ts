@@ -17,7 +17,7 @@ import {
   unshare,
 } from "@strongroom/workflows/shares";
 import fc from "fast-check";
-import { endOfToken, isGated, may } from "../rules/access.ts";
+import { endOfToken, isGated, may, mayBeGated } from "../rules/access.ts";
 import { grantsTo, ON_CALL, policiesOf, rulesOf } from "../rules/origin.ts";
 import { denies, grants } from "../rules/policy.ts";
 import type { Share, Token } from "../rules/state.ts";
@@ -33,6 +33,7 @@ import { Slots } from "./tokens.ts";
 const BOXES = ["app/box/", "misc/box/"];
 const FOLDER = fc.constantFrom("app/", "app/", "app/deep/", "misc/", ...BOXES);
 const ROLE = fc.constantFrom("viewer", "editor");
+const ANY_ROLE = fc.constantFrom("viewer", "proposer", "editor");
 const WHO = fc.constantFrom("ann", "bob", "ann", "bob", "staff", ON_CALL);
 /** Shorter than the step `wait`. */
 const TTL_SECONDS = 20;
@@ -74,10 +75,25 @@ class Shares implements Part {
       const found = { granted: "open", approval: "gated", "explicit-deny": "denied" }[String(reason)] ?? "lacking";
       if (found !== right.state) throw violation(`the server says ${found}, but`, right);
       const shared = rulesOf(state, grantsTo(state, token)).filter(({ adds }) => adds);
+      if (operation === "read") await this.#compareKeys(right, grants(shared, "read", path));
       if (!grants(shared, operation, path)) continue;
       tally.reached(found === "denied" ? "a deny holds against a share" : "a share gives access");
       if (found === "gated" && operation === "update") tally.reached("a folder's switch gates a write");
     }
+  }
+
+  /** A proposer sees the keys in its folder, and no others. `World.ask` fails for a value in the answer. */
+  async #compareKeys(right: Right, isSharedForReads: boolean): Promise<void> {
+    const { state, tally } = this.#world;
+    const { token, key } = right;
+    const hasProposer = state.shares.some(({ role }) => role === "proposer");
+    const path = this.#world.secret(key, "subkeys");
+    if (!hasProposer || isSharedForReads || mayBeGated(state, token, "read", path)) return;
+    const { code } = await this.#world.ask("read", path, { token: token.id, query: new Map([["depth", ["1"]]]) });
+    const sees = code === "";
+    if (sees !== may(state, token, "read", path))
+      throw violation(`the server ${sees ? "shows" : "hides"} the keys, and`, right);
+    if (sees && right.state === "lacking") tally.reached("a proposer sees keys, and no value");
   }
 }
 
@@ -93,7 +109,7 @@ export const SHARING_STEPS: readonly StepKind[] = [
   }),
   defineStep("share", {
     weight: 30,
-    args: { at: FOLDER, who: WHO, role: ROLE, isTimed: fc.boolean() },
+    args: { at: FOLDER, who: WHO, role: ANY_ROLE, isTimed: fc.boolean() },
     applies: (world, { who }) => holdersNamed(world, who).length > 0,
     async run(world, { at, who, role, isTimed }) {
       const { state } = world;
@@ -105,11 +121,11 @@ export const SHARING_STEPS: readonly StepKind[] = [
       const isForbidden = (isTimed && lasts(role)) || state.entities.get(who)?.isDisabled === true;
       if (isForbidden !== (refusal !== undefined)) throw new Violation(`a share is ${refusal ?? "not refused"}`);
       if (isForbidden) return;
-      const replaces = !isTimed && (role === "editor" || lasts("editor"));
+      const replaces = (other: Share): boolean => !isTimed && (role === "editor" || other.endMs === Infinity);
       const endMs = isTimed ? state.nowMs + 1000 * TTL_SECONDS : Infinity;
       replace(
         world,
-        own.filter((each) => replaces || each.role === role),
+        own.filter((each) => replaces(each) || each.role === role),
         { folder: at, role, holder: holdersNamed(world, who)[0] ?? "", endMs },
       );
     },
