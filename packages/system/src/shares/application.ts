@@ -101,7 +101,7 @@ export async function endApplication(
 /** Returns the name of the application. Throws `LogicalError`. */
 function requireApplication(named: Named): string {
   const application = HOLDER.exec(named.name)?.[1];
-  if (application === undefined || (named.role !== "viewer" && named.role !== "editor"))
+  if (application === undefined || named.role === "approver")
     throw invalid(
       "a credential is for a viewer, a proposer or an editor such as application:shop-web: small letters, digits and hyphens",
     );

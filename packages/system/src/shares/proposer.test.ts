@@ -151,6 +151,24 @@ describe("the role proposer", () => {
     }
   });
 
+  it("is given to an application that logs in, and no further credential gets its share as viewer", async () => {
+    const world = await open();
+    await world.write("sys/auth/approle", { type: "approle" });
+    const token = await world.token("lead", {
+      "sys/shares/secret/shop/*": "update",
+      "secret/+/shop/*": "create read update patch delete list",
+    });
+    const path = "sys/shares/secret/shop/proposer:application:ci";
+    const connect = (credential: string) => world.code("update", path, { token, body: { credential } });
+    expect(await connect("token")).toContain("cannot ask for approval");
+    const { role_id, secret_id, policy } = await world.write(path, { credential: "approle" }, { token });
+    const login = await world.logIn("auth/approle/login", { role_id, secret_id }, { token: null });
+    const held = await world.call("update", PROD, { token: login.token, body: { data: { POOL: "5" } } });
+    expect(wrapOf(held).accessor).not.toBe("");
+    await world.write(`sys/shares/secret/shop/prod/viewer:policy:${String(policy)}`);
+    expect(await connect("approle")).toContain("further access");
+  });
+
   it("is refused in an engine without versions", async () => {
     const world = await open();
     await world.write("sys/mounts/plain", { type: "kv" });
