@@ -64,12 +64,7 @@ it("says Ended without a flag after the oldest records have expired, and after m
     The client could read 3 further secrets.
     Not searched: records before 2030-01-02T00:00:01.000Z have expired.
 
-    Review:
-    Kind | Name | Detail
-    root token | <accessor> | created at 2030-01-01T00:00:00Z: revoke it if the client may have it
-    key shares | unseal or recovery key | can make a root token: rekey if the client is a custodian
-
-    Not checked: what the client has learned or was handed without a read, and what other systems still accept.
+    Not checked: what the client has learned or was handed without a read, such as a key share or a root token, and what other systems still accept.
     2 secrets need new values: see \`strongroom expiring\`."
   `);
   expect((await site.run("kv unshare -mark-due secret/store lea")).out).toContain("have expired");
@@ -87,10 +82,9 @@ it("counts what is open for a strict script", async () => {
   await site.write("auth/userpass/users/ann", { password: "known to lea" }, lea);
   const report = async (line: string) => (await site.json<{ data: Report }>({ line, token: ida.token })).data;
   const { review } = await report("offboard -format=json lea");
-  expect(review.map(({ kind }) => kind)).toEqual(["login", "root token", "key shares"]);
-  expect(await report("offboard -format=json lea")).toMatchObject({ clean: true, review, open_items: 2 });
-  await site.write("auth/token/revoke-self");
-  expect(await report("offboard -format=json max")).toMatchObject({ review: [{ kind: "key shares" }], open_items: 0 });
+  expect(review.map(({ kind }) => kind)).toEqual(["login"]);
+  expect(await report("offboard -format=json lea")).toMatchObject({ clean: true, review, open_items: 1 });
+  expect(await report("offboard -format=json max")).toMatchObject({ review: [], open_items: 0 });
 });
 
 it("counts the further secrets that a policy, a group or a share let the client read, also when it is repeated", async () => {

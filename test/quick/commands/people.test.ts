@@ -286,12 +286,7 @@ describe("offboard", () => {
       ! secret/copy | current | knows url
       ! secret/db | current | knows password; can rotate
       !
-      ! Review:
-      ! Kind | Name | Detail
-      ! root token | <accessor> | created at 2030-01-01T00:00:00Z: revoke it if the client may have it
-      ! key shares | unseal or recovery key | can make a root token: rekey if the client is a custodian
-      !
-      ! Not checked: what the client has learned or was handed without a read, and what other systems still accept.
+      ! Not checked: what the client has learned or was handed without a read, such as a key share or a root token, and what other systems still accept.
       ! This is the plan for mia. Nothing was changed.
       ! Offboard mia and rotate? Type "yes": Nothing was changed.
       exit 1
@@ -308,12 +303,7 @@ describe("offboard", () => {
       secret/api | due | knows password; via secret/copy
       secret/copy | due | knows url
 
-      Review:
-      Kind | Name | Detail
-      root token | <accessor> | created at 2030-01-01T00:00:00Z: revoke it if the client may have it
-      key shares | unseal or recovery key | can make a root token: rekey if the client is a custodian
-
-      Not checked: what the client has learned or was handed without a read, and what other systems still accept.
+      Not checked: what the client has learned or was handed without a read, such as a key share or a root token, and what other systems still accept.
       2 secrets need new values: see \`strongroom expiring\`."
     `);
     expect((await site.run({ line: "token lookup", token: mia.token })).code).toBe(2);

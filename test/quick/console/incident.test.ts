@@ -151,7 +151,7 @@ describe("an incident", () => {
       "mia | person | disabled",
       expect.stringMatching(/^userpass-mia .* \| token \| revoked$/),
     ]);
-    expect(rows("Review")().map((row) => row.split(" | ").at(-1))).toEqual(["root token", "key shares"]);
+    expect(rows("Review")()).toEqual([]);
     expect(actions()).toEqual(["Repeat", "Continue"]);
     await press("Continue");
     await sees("mia disabled");

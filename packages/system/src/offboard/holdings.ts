@@ -2,7 +2,6 @@ import { enclosingOwner, inNamespace, isBehindSeal, type Namespace, ownerId } fr
 import type { Standing } from "@strongroom/core/standing";
 import { hasExpired, type StoredToken, type TokenEntry, WRAPPING_POLICY } from "@strongroom/core/token";
 import type { Origin } from "@strongroom/logical";
-import { ROOT_POLICY } from "@strongroom/policy";
 import { toHex } from "@strongroom/runtime";
 import { type Client, isCreatorOf, isOwnerOf, isTokenOf } from "../access/client.ts";
 import type { Review } from "../access/review.ts";
@@ -29,8 +28,6 @@ export interface Holdings {
   readonly unownedWrappings: readonly TokenEntry[];
   /** True if the client has a valid token in a namespace above the request's. */
   readonly isAbove: boolean;
-  /** The valid root tokens of others. No row says who has seen one. */
-  readonly rootTokens: readonly HeldToken[];
 }
 
 export async function holdingsOf(review: Review, within: Namespace, client: Client): Promise<Holdings> {
@@ -43,7 +40,6 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
   const issued: { tokens: HeldToken[]; standing: Standing[] } = { tokens: [], standing: [] };
   const isIssued = (origin: Origin | undefined, { id }: Namespace): boolean =>
     isCreatorOf(services, client, origin?.credentialOwner, id);
-  const rootTokens: HeldToken[] = [];
   const unownedWrappings: TokenEntry[] = [];
   let isAbove = false;
   const sortToken = ({ hash, entry }: StoredToken): void => {
@@ -53,7 +49,6 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
     if (namespace === undefined) isAbove ||= isLive && isOwn(entry) && enclosingOwner(within, entry) !== undefined;
     else if (isOwn(entry)) tokens.push({ hash, entry, namespace, isLive });
     else if (isIssued(entry.origin, namespace)) issued.tokens.push({ hash, entry, namespace, isLive });
-    else if (isLive && entry.policies.includes(ROOT_POLICY)) rootTokens.push({ hash, entry, namespace, isLive });
   };
   for await (const page of services.tokens.store.pages(tx)) page.forEach(sortToken);
   const [standing, ownerless]: [Standing[], Standing[]] = [[], []];
@@ -67,7 +62,7 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
       else if (isIssued(each.owner, namespace)) issued.standing.push(each);
     }
   }
-  return { namespaces, tokens, standing, issued, ownerless, unownedWrappings, isAbove, rootTokens };
+  return { namespaces, tokens, standing, issued, ownerless, unownedWrappings, isAbove };
 }
 
 export async function* batchTokensIn(

@@ -237,7 +237,7 @@ describe("the offboarding of Eve", () => {
     await unowned(() => as(world.tokenOf("eve"), WEBHOOK, { webhook_url: "http://127.0.0.1:1/" }));
     expect(await offboard()).toMatchObject({
       ...ENDED,
-      review: ["role", "webhook", "wrapping token", "root token", "key shares"].map((kind) => ({
+      review: ["role", "webhook", "wrapping token"].map((kind) => ({
         kind,
       })),
       standing: [{ path: WEBHOOK, state: "running", has_owner: false }],

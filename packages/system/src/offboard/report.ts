@@ -13,14 +13,8 @@ import type { Target } from "./target.ts";
 const ITEMS_MAX = 10_000;
 /** The audit record of the response has an HMAC of each key, and is made without a pause. */
 const KEYS_MAX = 1000;
-const UNCHECKED = "what the client has learned or was handed without a read, and what other systems still accept";
-
-/** No row says who holds a key share, so each report of the root namespace has this entry. */
-export const KEY_SHARES: Readonly<Record<"kind" | "name" | "detail", string>> = {
-  kind: "key shares",
-  name: "unseal or recovery key",
-  detail: "can make a root token: rekey if the client is a custodian",
-};
+const UNCHECKED =
+  "what the client has learned or was handed without a read, such as a key share or a root token, and what other systems still accept";
 
 type Item = { readonly [member: string]: JsonValue };
 type List = "logins" | "tokens" | "leases" | "standing" | "grants" | "secrets" | "replace" | "review";
@@ -96,7 +90,7 @@ export class Report {
   }
 
   /** Adds an entry to the list "Review". With a `state` it is access that may remain, and is among the grants too. */
-  review(item: typeof KEY_SHARES, state?: "stays" | "unowned"): void {
+  review(item: Readonly<Record<"kind" | "name" | "detail", string>>, state?: "stays" | "unowned"): void {
     this.#lists.review.set(`${item.kind} ${item.name}`, item);
     if (state !== undefined) this.grant({ ...item, state });
   }
@@ -124,7 +118,6 @@ export class Report {
     const lists = Object.entries(this.#lists);
     const verdict = verdictOf({ against: [...this.problems], doubts: [...this.doubts, ...this.lacking] });
     const { replace, review } = this.#lists;
-    const toReview = [...review.values()].filter((item) => item !== KEY_SHARES);
     const data = {
       client: {
         id: this.pathOf(client.namespace, client.name),
@@ -135,7 +128,7 @@ export class Report {
       ...Object.fromEntries(lists.map(([name, items]) => [name, [...items.values()].slice(0, ITEMS_MAX)])),
       ...(isSelf && { needs_self: true }),
       not_searched: [...this.gaps],
-      open_items: replace.size + toReview.length + this.gaps.size,
+      open_items: replace.size + review.size + this.gaps.size,
       readable: { complete: this.readable.isComplete, count: this.readable.count },
       problems: [...this.problems, ...this.doubts],
       unchecked: since === "" ? UNCHECKED : `all before ${since}, ${UNCHECKED}`,

@@ -3,7 +3,7 @@
  * operator can judge that, so the list has no verdict.
  */
 
-import { inNamespace, isOpen, type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
+import { inNamespace, isOpen, type Namespace } from "@strongroom/core/common";
 import type { Alias } from "@strongroom/core/identity";
 import { refsOf } from "@strongroom/core/lease";
 import { formatTimestamp } from "@strongroom/logical";
@@ -14,7 +14,6 @@ import { eachNamespace, openBridges } from "../import/dependence.ts";
 import type { Findings } from "./findings.ts";
 import { reportShares } from "./given-shares.ts";
 import type { Offboarding } from "./offboarding.ts";
-import { KEY_SHARES } from "./report.ts";
 import { keysSeen } from "./seen-keys.ts";
 import { reportSetUp } from "./set-up-access.ts";
 import { reportUnownedTokens } from "./unowned-tokens.ts";
@@ -34,11 +33,6 @@ export async function listToReview(run: Offboarding, findings: Findings): Promis
     await reportUnowned(run, review, findings);
     await reportUnownedTokens(run, review, { ...holdings, client });
   });
-  for (const { entry } of holdings.rootTokens) {
-    const detail = `created at ${formatTimestamp(entry.creationTimeMs)}: revoke it if the client may have it`;
-    report.review({ kind: "root token", name: entry.accessor, detail });
-  }
-  if (run.within.id === ROOT_NAMESPACE.id) report.review(KEY_SHARES);
   for (const gap of history?.gaps ?? []) report.gaps.add(gap);
   for (const gap of history?.lacking ?? []) report.lacking.add(gap);
 }
