@@ -24,7 +24,7 @@ export async function commandsPage(descriptions: Descriptions): Promise<Page> {
     ];
   });
   return page("commands.md", { title: "Commands", source: "the help of the commands" }, [
-    "`strongroom COMMAND -help` prints the same texts. Options come before the arguments, as `-name=value` or `-name value`. " +
+    "`strongroom COMMAND -help` prints the same texts, without the options that have no effect. Options come before the arguments, as `-name=value` or `-name value`. " +
       "An option takes precedence over its [environment variable](configuration.md#environment). " +
       "The exit code is 0 for success, 1 for a local error and 2 for an error of the server, unless a command says otherwise.",
     table(

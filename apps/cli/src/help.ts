@@ -3,7 +3,7 @@
 import type { Command } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { CONNECTION_FLAGS } from "./http/connection.ts";
-import type { FlagDeclaration } from "./input/flags.ts";
+import { type FlagDeclaration, isOffered } from "./input/flags.ts";
 import { CONNECTION_VARIABLES } from "./input/variable-descriptions.ts";
 
 const COMMON = [
@@ -38,9 +38,7 @@ Address, token and TLS:        strongroom help connection
 
 /** The options and variables that all commands for a server share. */
 export function connectionHelp(): string {
-  const flags = Object.entries<FlagDeclaration>(CONNECTION_FLAGS).filter(
-    ([, { unsupported }]) => unsupported === undefined,
-  );
+  const flags = Object.entries<FlagDeclaration>(CONNECTION_FLAGS).filter(([, flag]) => isOffered(flag));
   return `Options of the connection:\n${flags.map(flagHelp).join("\n")}\n\n${environmentHelp()}`;
 }
 
@@ -78,7 +76,7 @@ function environmentHelp(): string {
 /** Help for one command. The examples come first. Those that a sentence introduces stay with it. */
 export function commandHelp(name: string, command: Command): string {
   const connection: Readonly<Record<string, FlagDeclaration>> = CONNECTION_FLAGS;
-  const flags = Object.entries(command.flags).filter(([, { unsupported }]) => unsupported === undefined);
+  const flags = Object.entries(command.flags).filter(([, flag]) => isOffered(flag));
   const own = flags.filter(([flag, { help }]) => connection[flag]?.help !== help);
   const common = flags.filter(([flag, { help }]) => connection[flag]?.help === help);
   const paragraphs = command.description.trim().split(/\n{2,}/);

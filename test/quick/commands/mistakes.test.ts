@@ -258,3 +258,10 @@ it("reads a policy whose lines end in a bare CR", async () => {
   const { token } = await site.createToken({ policies: ["old"] });
   expect((await site.run({ line: "kv get -field=password secret/shop/db", token })).out).toBe("hunter2");
 });
+
+it("accepts an option without effect, and leaves it out of the help", async () => {
+  const site = await Site.open();
+  expect((await site.run("secrets enable -seal-wrap -path=other kv")).code).toBe(0);
+  const { out } = await site.run("secrets enable -help");
+  expect([out.includes("-path"), out.includes("-seal-wrap")]).toEqual([true, false]);
+});

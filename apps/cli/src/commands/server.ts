@@ -50,7 +50,11 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       help: "Root token of the development server.",
       variable: "VAULT_DEV_ROOT_TOKEN_ID",
     },
-    "dev-no-store-token": { kind: "switch", help: "Accepted for Vault's scripts: the root token is never stored." },
+    "dev-no-store-token": {
+      kind: "switch",
+      hasNoEffect: true,
+      help: "Accepted for Vault's scripts: the root token is never stored.",
+    },
     "dev-listen-address": {
       kind: "string",
       value: "HOST:PORT",
@@ -72,6 +76,7 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
     },
     "exit-on-core-shutdown": {
       kind: "switch",
+      hasNoEffect: true,
       help: "Accepted for Vault's scripts: a server always exits when it fails.",
     },
     "log-format": LOG_FLAGS["log-format"],

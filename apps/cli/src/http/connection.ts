@@ -104,7 +104,11 @@ export const CONNECTION_FLAGS = {
   "approval-wait": { kind: "switch", help: "Wait for that approval, and then run the request." },
   header: { kind: "list", value: "NAME=VALUE", help: "Additional header. May be given more than once." },
   "non-interactive": { kind: "switch", help: "Never prompt for input: fail instead." },
-  "disable-redirects": { kind: "switch", help: "Accepted for Vault's scripts: redirects are never followed." },
+  "disable-redirects": {
+    kind: "switch",
+    hasNoEffect: true,
+    help: "Accepted for Vault's scripts: redirects are never followed.",
+  },
   "unlock-key": { kind: "string", help: "", unsupported: "only `namespace unlock` takes it." },
   "output-curl-string": { kind: "switch", help: "Print the request as a curl command instead of sending it." },
   "output-policy": { kind: "switch", help: "Print the policy that the request needs instead of sending it." },

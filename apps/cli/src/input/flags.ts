@@ -22,6 +22,13 @@ export interface FlagDeclaration {
   readonly alias?: string;
   /** Reason why a flag of Vault's tool is refused. Help omits such flags. */
   readonly unsupported?: string;
+  /** Set for a flag that only keeps scripts working. The reference lists it, and help does not. */
+  readonly hasNoEffect?: true;
+}
+
+/** True for a flag that help and completion show. */
+export function isOffered({ unsupported, hasNoEffect }: FlagDeclaration): boolean {
+  return unsupported === undefined && hasNoEffect === undefined;
 }
 
 export type FlagDeclarations = Readonly<Record<string, FlagDeclaration>>;

@@ -14,6 +14,7 @@ export const auditEnable: Command = defineApiCommand({
     description: { kind: "string", help: "Description of the device." },
     local: {
       kind: "switch",
+      hasNoEffect: true,
       help: "Accepted for Vault's scripts and shown with the device; devices always belong to the whole cluster.",
     },
   },

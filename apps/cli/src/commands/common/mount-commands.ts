@@ -85,11 +85,24 @@ const ENABLE_FLAGS = {
   path: { kind: "string", value: "PATH", help: "Path of the mount.", default: "TYPE" },
   "force-no-cache": {
     kind: "switch",
+    hasNoEffect: true,
     help: "Accepted for Vault's scripts and stored with the mount; it has no effect.",
   },
-  local: { kind: "switch", help: "Accepted for Vault's scripts, without effect: there is only one cluster." },
-  "seal-wrap": { kind: "switch", help: "Accepted for Vault's scripts, without effect: all data is encrypted." },
-  "external-entropy-access": { kind: "switch", help: "Accepted for Vault's scripts, without effect." },
+  local: {
+    kind: "switch",
+    hasNoEffect: true,
+    help: "Accepted for Vault's scripts, without effect: there is only one cluster.",
+  },
+  "seal-wrap": {
+    kind: "switch",
+    hasNoEffect: true,
+    help: "Accepted for Vault's scripts, without effect: all data is encrypted.",
+  },
+  "external-entropy-access": {
+    kind: "switch",
+    hasNoEffect: true,
+    help: "Accepted for Vault's scripts, without effect.",
+  },
 } as const satisfies FlagDeclarations;
 
 /** Refused because all types of mounts are built in. */

@@ -4,7 +4,7 @@ import type { Commands } from "../../command.ts";
 import { type CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
-import { type FlagDeclarations, type FlagValues, parseFlags } from "../../input/flags.ts";
+import { type FlagDeclarations, type FlagValues, isOffered, parseFlags } from "../../input/flags.ts";
 import { NAMES, type Name } from "./names.ts";
 
 /** `files`: the shell completes a file's name. */
@@ -102,7 +102,7 @@ function commandWords(commands: Commands, before: readonly string[]): readonly N
 
 function flagWords(flags: FlagDeclarations): readonly Name[] {
   return Object.entries(flags)
-    .filter(([, { unsupported }]) => unsupported === undefined)
+    .filter(([, flag]) => isOffered(flag))
     .map(([name, { kind, help }]) => ({
       word: `-${name}${kind === "switch" ? "" : "="}`,
       about: help.replace(/[.:;] .*/s, "").replace(/\.$/, ""),

@@ -4,6 +4,7 @@ import type { FlagsOf } from "../../../input/flags.ts";
 export const HOLD_FLAG: FlagsOf<"hold", "switch"> = {
   hold: {
     kind: "switch",
+    hasNoEffect: true,
     help: "Has no effect: the new cluster is always on hold until `operator raft hold release`.",
   },
 };

@@ -8,7 +8,7 @@ export const operatorRaftSnapshotUnload: Command = defineApiCommand({
   strongroom list sys/storage/raft/snapshot-load
   strongroom operator raft snapshot unload 2f1c9a52-6c0e-4d0b-9a57-3f5e8a1d7c44`,
   flags: {
-    force: { kind: "switch", help: "Accepted for Vault's scripts. An unload never waits." },
+    force: { kind: "switch", hasNoEffect: true, help: "Accepted for Vault's scripts. An unload never waits." },
   },
   async run(context, { connect, format, positional }) {
     const [id = ""] = positional;
