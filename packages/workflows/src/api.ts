@@ -52,3 +52,9 @@ export function hasStatus(error: unknown, status: number): boolean {
 export function orDenied(error: unknown): undefined {
   if (!hasStatus(error, 403)) throw error;
 }
+
+/** Returns the server's own words for a refusal. The command's message also has the request. */
+export function reasonOf(error: unknown): string {
+  const { refusal, message } = error as Error & { readonly refusal?: { readonly errors: readonly string[] } };
+  return (refusal?.errors.join("; ") ?? message).replace(/^1 error occurred:\s*\* /, "").trim();
+}

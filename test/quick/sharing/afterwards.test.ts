@@ -195,6 +195,14 @@ describe("the reads of a former recipient", () => {
     });
   });
 
+  it("are unknown, with the server's reason, if it refuses the search", async () => {
+    const office = await sharedWithAnn();
+    expect(await readsBy(office.api, SHOP, { kind: "person", id: "", name: "nobody" })).toMatchObject({
+      isUnsearched: true,
+      verdict: { answer: "unknown", reasons: [expect.stringMatching(/refused the search: .*(client|names)/)] },
+    });
+  });
+
   it("of a group name the readers who may have left it", async () => {
     const office = await sharedWithAnn();
     await office.group("support", [], "ann");

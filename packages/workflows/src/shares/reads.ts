@@ -1,10 +1,10 @@
 /** Asks the server which secrets of a folder a former recipient knows, and has it mark them as due. */
 import { type Verdict, verdictOf } from "@strongroom/runtime/verdict";
-import { type Api, hasStatus, orDenied, read, write } from "../api.ts";
+import { type Api, hasStatus, orDenied, read, reasonOf, write } from "../api.ts";
 import { tokenName } from "./applications.ts";
 import { membersOf } from "./directory.ts";
 import { type Folder, valuesPath } from "./folder.ts";
-import type { Recipient } from "./share.ts";
+import { listShares, type Recipient } from "./share.ts";
 
 export interface Reads {
   /** The secrets that still have a value which the recipient has read or written in the folder, also outside of it. */
@@ -48,9 +48,9 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
   const clients = await clientsOf(api, folder, recipient, gaps);
   const marking = { path: `sys/expiring/mark/${valuesPath(folder)}*`, clients };
   const planned = clients.length === 0 ? undefined : write<Marked>(api, marking.path, { clients, plan: true });
-  const reply = await planned?.catch((error: unknown) => {
+  const reply = await planned?.catch(async (error: unknown) => {
     if (hasStatus(error, 403)) gaps.add(`this token needs update on ${marking.path}`);
-    else if (hasStatus(error, 400)) gaps.add("the server has refused the search, as one of an earlier release does");
+    else if (hasStatus(error, 400)) gaps.add(await refusalOfSearch(api, folder, error));
     else throw error;
   });
   const { due: paths = [], names = [], further = 0, verdict } = reply?.data ?? {};
@@ -62,6 +62,13 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
     ...(reply === undefined && gaps.size > 0 && { isUnsearched: true }),
     verdict: verdictOf({ doubts: [...gaps] }),
   };
+}
+
+/** A server of 0.7.0 ignores `clients`, and so gives a reason that does not apply. */
+async function refusalOfSearch(api: Api, folder: Folder, error: unknown): Promise<string> {
+  const { credentials } = await listShares(api, folder.path);
+  if (credentials === undefined) return "the server is of an earlier release, which cannot make this search";
+  return `the server has refused the search: ${reasonOf(error)}`;
 }
 
 /** Returns the paths of the secrets that are due now. */
