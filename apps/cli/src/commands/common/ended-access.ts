@@ -27,6 +27,8 @@ interface Wish {
   readonly api: Api;
   readonly folder: Folder;
   readonly from: Recipient;
+  /** The search for the known values, if it has begun. */
+  readonly search?: Promise<Reads>;
   /** False for a format other than the table, which gets only the result. */
   readonly prints: boolean;
   readonly marks: "always" | "ask" | "offer" | "never";
@@ -54,8 +56,9 @@ export function waysText(ways: Ways, from: Recipient, folder: Folder): string {
   ]);
 }
 
-export async function reportKnown({ terminal }: Context, { api, folder, from, prints, marks }: Wish): Promise<Known> {
-  const reads = await readsBy(api, folder, from);
+export async function reportKnown({ terminal }: Context, wish: Wish): Promise<Known> {
+  const { api, folder, from, prints, marks, search = readsBy(api, folder, from) } = wish;
+  const reads = await search;
   if (prints) terminal.out(readsText(reads, named(from)));
   const isOffered = reads.marking !== undefined && marks !== "never";
   const ask = isOffered && prints && marks === "ask" ? terminal.ask : undefined;

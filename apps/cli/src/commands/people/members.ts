@@ -4,6 +4,7 @@ import {
   listMembers,
   named,
   type Removal,
+  readsBy,
   remainingWays,
   removeMembers,
 } from "@strongroom/workflows/shares";
@@ -67,9 +68,13 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors.
     const checks = [];
     for (const from of removal.members) {
       for (const folder of removal.folders) {
-        const ways = await explained(remainingWays(api, folder, from, []));
+        // The review and the search wait for different things, so they run together. A failed search is reported after the review.
+        const search = readsBy(api, folder, from);
+        const [review] = await Promise.allSettled([explained(remainingWays(api, folder, from, [])), search]);
+        if (review.status === "rejected") throw review.reason;
+        const ways = review.value;
         if (prints) context.terminal.out(linesOf(["", `In ${folder.path}:`]) + waysText(ways, from, folder));
-        const known = await reportKnown(context, { api, folder, from, prints, marks: markingOf(flags) });
+        const known = await reportKnown(context, { api, folder, from, search, prints, marks: markingOf(flags) });
         checks.push({ from, folder: folder.path, ...ways, ...known });
       }
     }
