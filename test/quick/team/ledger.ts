@@ -75,6 +75,8 @@ export class Ledger {
     pia: new Set(),
     admin: new Set(),
   };
+  /** The group is an editor of the folder. */
+  readonly crew: { folder: string; readonly members: Set<Person> } = { folder: "", members: new Set() };
   readonly leavers = new Set<Person>();
   #values = 0;
 
@@ -114,6 +116,7 @@ export class Ledger {
     for (const secret of [...moved, ...trashed]) secret.name = renamed(secret.name, from, to);
     for (const secret of moved) this.secrets.set(secret.name, secret);
     this.protectedFolders = new Set(this.protectedFolders.values().map((folder) => renamed(folder, from, to)));
+    this.crew.folder = renamed(this.crew.folder, from, to);
     const shares = this.shares.values().map((share) => share.split(" "));
     this.shares = new Set(shares.map(([who, folder = ""]) => `${who} ${renamed(folder, from, to)}`));
   }
@@ -135,7 +138,14 @@ export class Ledger {
   }
 
   mayEdit(who: Person, name: string): boolean {
-    return !this.leavers.has(who) && this.shares.has(`${who} ${folderOf(name)}`);
+    const isOfCrew = this.crew.members.has(who) && this.crew.folder === folderOf(name);
+    return !this.leavers.has(who) && (isOfCrew || this.shares.has(`${who} ${folderOf(name)}`));
+  }
+
+  /** Enters the values that a former editor of a folder knows there, also in the trash. */
+  markKnown(who: Person, folder: string): void {
+    for (const secret of [...this.secrets.values(), ...this.trash].filter(({ name }) => name.startsWith(folder)))
+      for (const value of secret.keptValues) if (this.known[who].has(value)) secret.marked.add(value);
   }
 }
 

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { Violation } from "../model/violation.ts";
 import { Judge } from "./invariants.ts";
 import { Server } from "./server.ts";
+import { GROUP_STEPS } from "./steps/groups.ts";
 import { approve, leave, PEOPLE_STEPS } from "./steps/people.ts";
 import { PROMOTION_STEP } from "./steps/promotions.ts";
 import { PROPOSAL_STEPS } from "./steps/proposals.ts";
@@ -20,6 +21,7 @@ export const KINDS: readonly StepKind[] = [
   PROMOTION_STEP,
   ...PROPOSAL_STEPS,
   ...PEOPLE_STEPS,
+  ...GROUP_STEPS,
 ];
 
 const STEPS_MAX = 24;

@@ -27,6 +27,8 @@ const SHARES = [
   "bob secret/shop/staging/",
   "bob secret/shop/prod/",
 ];
+/** Bob reaches it only as a member of the group. */
+const CREW_FOLDER = "small/shop/prod/";
 const PROTECTED = ["secret/shop/prod/", "plain/shop/prod/"];
 /** The keys of each version. */
 const SECRETS: readonly (readonly [string, ...string[]])[] = [
@@ -143,6 +145,8 @@ function fill(ledger: Ledger): void {
   for (const [name, ...keys] of SECRETS)
     ledger.at(name).write(Object.fromEntries(keys.map((key) => [key, ledger.newValue()])));
   for (const share of SHARES) ledger.shares.add(share);
+  ledger.crew.folder = CREW_FOLDER;
+  ledger.crew.members.add("bob");
   for (const folder of PROTECTED) ledger.protectedFolders.add(folder);
 }
 
@@ -154,6 +158,8 @@ async function setUp(): NonNullable<typeof firstDay> {
   }
   for (const person of ["ann", "bob", "cat", "pia"]) await cluster.person(person);
   await cluster.write(`sys/shares/${PROPOSED}proposer:person:pia`);
+  await cluster.write("identity/group/name/crew", { member_entity_ids: [cluster.id("bob")] });
+  await cluster.write(`sys/shares/${CREW_FOLDER}editor:group:crew`);
   for (const [who, folder] of SHARES.map((share) => share.split(" ")))
     await cluster.write(`sys/shares/${folder}editor:person:${who}`);
   for (const folder of PROTECTED) await cluster.write(`sys/shares/${folder}approver:person:cat`);

@@ -50,6 +50,11 @@ interface Right {
   readonly state: "denied" | "lacking" | "gated" | "open";
 }
 
+interface Lead {
+  readonly api: ReturnType<typeof sharingApi>;
+  readonly token: string;
+}
+
 class Shares implements Part {
   readonly #world: World;
 
@@ -161,7 +166,7 @@ export const SHARING_STEPS: readonly StepKind[] = [
     weight: 10,
     args: { own: FOLDER, at: FOLDER, further: FOLDER, role: ROLE, slot: SLOT },
     async run(world, { own, at, further, role, slot }) {
-      const [operator, lead] = [apiOf(world), await leadOf(world, own)];
+      const [operator, { api: lead, token }] = [apiOf(world), await leadOf(world, own)];
       const wish = { folder: folderAt(at), name: `app-${world.steps}`, role, ...AS_TOKEN };
       const connect = async (isAllowed: boolean): Promise<string | undefined> => {
         const made = await shareWithApplication(lead, wish).catch((error: unknown) => {
@@ -173,6 +178,7 @@ export const SHARING_STEPS: readonly StepKind[] = [
         return made ? await keepApplication(world, made, slot) : undefined;
       };
       const holder = await connect(at.startsWith(own));
+      await requireConfined(world, { api: lead, token }, { own, wish });
       if (holder === undefined) return;
       replace(world, [], { folder: at, role, holder, endMs: Infinity });
       if (further === at) return;
@@ -264,12 +270,39 @@ async function keepApplication(world: World, made: Application, slot: string): P
 }
 
 /** Returns a client with only the policy that the guide on sharing gives a lead. */
-async function leadOf(world: World, folder: string): Promise<ReturnType<typeof sharingApi>> {
+async function leadOf(world: World, folder: string): Promise<Lead> {
   const name = `lead-${world.steps}`;
   await world.operate("update", `${world.home}sys/policies/acl/${name}`, { policy: LEAD.replaceAll("shop/", folder) });
   const body = { policies: [name], no_default_policy: true };
   const { auth } = (await apiOf(world).send({ operation: "update", path: "auth/token/create", body })) ?? {};
-  return sharingApi(world.cluster.nodes[0], world.home, auth?.client_token ?? "");
+  const token = auth?.client_token ?? "";
+  return { api: sharingApi(world.cluster.nodes[0], world.home, token), token };
+}
+
+/** Outside of the own folder, a lead can give no share to itself or to an application, take none back, and reach no secret. */
+async function requireConfined(
+  world: World,
+  { api, token }: Lead,
+  { own, wish }: { readonly own: string; readonly wish: { readonly name: string; readonly role: string } },
+): Promise<void> {
+  for (const key of KEYS.filter((each) => !each.startsWith(own))) {
+    const start = `sys/shares/secret/${key.slice(0, key.lastIndexOf("/") + 1)}${wish.role}:`;
+    const calls = [
+      { operation: "update", path: `${start}policy:lead-${world.steps}`, body: {} },
+      { operation: "update", path: `${start}application:${wish.name}`, body: { credential: "github", subject: "1" } },
+      { operation: "delete", path: `${start}ann` },
+    ] as const;
+    for (const call of calls) {
+      const status = await api.send(call).then(
+        () => 200,
+        (error: unknown) => (error as { status?: number }).status,
+      );
+      if (status !== 403) throw new Violation(`the lead of ${own} gets ${status} for ${call.operation} ${call.path}`);
+    }
+    const asked = { token, path: `secret/data/${key}`, operation: "read" };
+    const { reason } = await world.operate("update", `${world.home}sys/policies/explain`, asked);
+    if (reason === "granted") throw new Violation(`the lead of ${own} reads ${key}`);
+  }
 }
 
 function refusalOf(error: unknown): string {

@@ -108,7 +108,6 @@ async function unshare(team: Team, { share: index }: { readonly share: number })
   const { out, err } = await server.command("admin", ["kv", "unshare", "-mark-due", folder, who]);
   if (!out.includes("Took back the share")) throw new Violation(`the share has not ended: ${err}${out}`);
   ledger.shares.delete(share);
-  for (const secret of [...ledger.secrets.values(), ...ledger.trash].filter(({ name }) => name.startsWith(folder)))
-    for (const value of secret.keptValues) if (ledger.known[who].has(value)) secret.marked.add(value);
+  ledger.markKnown(who, folder);
   return "done";
 }
