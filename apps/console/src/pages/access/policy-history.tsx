@@ -20,9 +20,11 @@ import { Effects, TextChanges } from "./policy-effects.tsx";
 
 /** The result is null if the name has no kept versions, or if the cluster keeps none yet. */
 export function usePolicyHistory(name: string, enabled = true): UseQueryResult<History | null> {
-  const load = (signal: AbortSignal): Promise<History | null> =>
-    orElse(read<History>(`sys/policies/acl/${name}`, { query: { history: true }, signal }), [400, 404], null);
-  return useLoad(["policy-history", name], load, { enabled });
+  return useLoad(["policy-history", name], (signal) => readHistory(name, signal), { enabled });
+}
+
+function readHistory(name: string, signal?: AbortSignal): Promise<History | null> {
+  return orElse(read<History>(`sys/policies/acl/${name}`, { query: { history: true }, signal }), [400, 404], null);
 }
 
 export function PolicyHistory({ name, mayWrite }: { readonly name: string; readonly mayWrite: boolean }): ReactNode {
@@ -121,7 +123,8 @@ function Restore({ name, history, chosen, text }: VersionProps & { readonly text
       icon={Undo2}
       title={`Restore version ${chosen} of ${name}?`}
       command={["policy", "rollback", `-version=${chosen}`, ...(hasExpired ? ["-ttl=0"] : []), name]}
-      basis={body.cas}
+      basis={basisOf(history)}
+      readBasis={async () => basisOf(await readHistory(name))}
       isReady={current.text !== undefined || current.error !== null}
       run={() => write(`sys/policies/acl/${name}`, body)}
       onDone={() => goTo(`${policyHref(name)}?view=history`, { replace: true })}
@@ -132,6 +135,10 @@ function Restore({ name, history, chosen, text }: VersionProps & { readonly text
       <Effects name={name} text={text} />
     </ActionButton>
   );
+}
+
+function basisOf(history: History | null): unknown {
+  return [history?.version, history?.deletion_time];
 }
 
 /** Version 0 is the empty text. */

@@ -68,9 +68,10 @@ export function Missing(): ReactNode {
 
 function UnsealRoom({ ceremony }: { readonly ceremony: Ceremony }): ReactNode {
   const members = useMembers(ceremony);
-  const opened = ceremony.state === "complete" && areOpen(members) ? ceremony.id : undefined;
-  const stillOpen = useWhileTrue(opened, useSealStatus().data, ({ sealed }) => !sealed);
-  if (opened !== stillOpen) return <Redirect to="/ceremony/unseal" replace />;
+  const [opened, setOpened] = useState<true>();
+  if (!opened && ceremony.state === "complete" && areOpen(members)) setOpened(true);
+  const isStillOpen = useWhileTrue(opened, useSealStatus().data, ({ sealed }) => !sealed);
+  if (opened && !isStillOpen) return <Redirect to="/ceremony/unseal" replace />;
   return <Live ceremony={ceremony} members={members} />;
 }
 
