@@ -33,7 +33,7 @@ describe("the policy editor", () => {
     await button(page, "Save").click();
     await sees(page, "the policy changed during your edit");
     await sees(page.locator("del"), "# theirs");
-    await confirm(page, "Save");
+    await confirm(page, "Save anyway");
     expect((await api("GET", "sys/policies/acl/reader")).data.policy).toBe(READER.replace("delete", "update"));
   });
 

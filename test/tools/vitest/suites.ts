@@ -38,7 +38,7 @@ export const SLOW: string[] = [
   "access/oidc-providers",
   "clients/{frameworks,libraries/scenarios}",
   "cluster/{distance,operator-guides}",
-  "console/{access,ceremony,engines,people,secrets-in-a-team,setup,start,written-forms}",
+  "console/{access,ceremony,changing-state,engines,people,secrets-in-a-team,setup,start,written-forms}",
   "engines/{acme,links,mongodb-cassandra}",
   "kubernetes/{move,sealed-secrets,takeover}",
   "recovery/{backups,damaged-data,recover}",
