@@ -28,7 +28,7 @@ export const POLL_MS = 2000;
 const ANONYMOUS = { token: "", namespace: "" } as const;
 
 /** Reads a path without a token. */
-export function look<T>(path: string, signal?: AbortSignal): Promise<T> {
+function look<T>(path: string, signal?: AbortSignal): Promise<T> {
   return request<T>({ operation: "read", path, ...ANONYMOUS, signal });
 }
 
