@@ -4,8 +4,8 @@ import { asError } from "@strongroom/runtime";
 
 export { LocalError, RemoteError } from "@strongroom/client/commands";
 
-/** 0: success; 1: a mistake in the command or on this machine; 2: the server refused, failed or is sealed. */
-export const EXIT = { ok: 0, local: 1, remote: 2 } as const;
+/** 0: success; 1: a mistake in the command or on this machine; 2: the server refused, failed or is sealed; 3: the request waits for approval. */
+export const EXIT = { ok: 0, local: 1, remote: 2, held: 3 } as const;
 
 /** A response has arrived, but cannot be printed as requested. */
 export class UndeliveredError extends LocalError {

@@ -37,6 +37,7 @@ export async function main(args: readonly string[], given: Partial<Context> = {}
     }
     const error = asError(thrown);
     context.terminal.error(`${error.message}\n`);
+    if ("exitCode" in error && error.exitCode === EXIT.held) return EXIT.held;
     return "code" in error && error.code === "remote" ? EXIT.remote : EXIT.local;
   }
 }

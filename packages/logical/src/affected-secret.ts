@@ -23,6 +23,8 @@ export interface AffectedSecret {
   readonly from?: string;
   /** What it gets besides the values, as words that follow "with". */
   readonly along?: readonly string[];
+  /** Sentences for approvers on the versions that the write names. They may name keys, and never a value. */
+  readonly notes?: readonly string[];
   /** The key that gets a generated value. */
   readonly key?: string;
 }

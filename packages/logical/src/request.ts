@@ -147,6 +147,8 @@ export interface RequestContext extends Mounted, Times {
    * `others`, and before it writes. Throws `LogicalError` for a policy that the token does not hold.
    */
   readonly delegate?: (policies?: readonly string[]) => Promise<Delegation>;
+  /** Set if the last approval of a held write runs it. The handler must return no effect, which no client would wait for. */
+  readonly runsInApproval?: true | undefined;
   /** Evaluates a stored delegation in the request's transaction. */
   readonly mandateOf?: (delegation: Delegation | undefined) => Mandate;
 }

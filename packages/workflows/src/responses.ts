@@ -12,10 +12,16 @@ export interface HeldRequest<Value = unknown> {
   readonly secret?: { readonly name: string; readonly title: string; readonly keys: readonly string[] | null };
   /** For every request about secrets. */
   readonly effect?: SecretsEffect<Value>;
-  /** The last approval applies this change, so its requester does not run it. */
+  /** The last approval applies this write, so its requester does not run it. */
   readonly apply_on_approval?: boolean;
   /** The versions that a change has written. */
   readonly applied?: readonly AppliedSecret[];
+  /** The version that any other applied write has made. */
+  readonly version?: number;
+  /** The ID of the request that has applied the write, which is its last approval. */
+  readonly applied_in?: string;
+  /** The warnings of such a write, for its author. */
+  readonly warnings?: readonly string[];
   /** Stands for that of `change`, where there is none. */
   readonly outdated?: boolean;
   readonly obstacle?: string;
@@ -48,7 +54,7 @@ export interface Decision {
 /** The secrets and keys that a held request adds, changes or removes. */
 export interface SecretsEffect<Value = unknown> {
   readonly title: string;
-  /** Empty for a read, and once the request has ended. */
+  /** Empty for a read. Once the request has ended, it has only the keys that were sent. */
   readonly secrets: readonly AffectedSecret<Value>[];
   /** The number of secrets that a list leaves out. */
   readonly more_secrets: number;

@@ -42,16 +42,16 @@ async function open() {
 describe("a request at a gate", () => {
   it("does not blame the path that runs it if the requester has lost the right", async () => {
     const { site, ann, bob, pending } = await open();
-    await site.run(ann("kv put -approval-reason=leak secret/db password=second"));
+    await site.run(ann("kv get -approval-reason=leak secret/db"));
     const id = await pending();
     await site.run(bob(`approvals approve ${id}`));
     await site.policy("people", { "secret/data/other": "read" });
     const { err } = await site.run(ann(`approvals run ${id}`));
     expect(err).toContain("present rights of its requester. See the request with: strongroom approvals show ID");
-    expect((await site.run(ann(`approvals show ${id}`))).out).toContain("Change secret/db");
+    expect((await site.run(ann(`approvals show ${id}`))).out).toContain("Read secret/db");
   });
 
-  it("is held, listed, approved, and run once", async () => {
+  it("is held, listed, and applied by its approval", async () => {
     const { site, ann, bob, pending } = await open();
     expect(
       await site.session(
@@ -67,8 +67,8 @@ describe("a request at a gate", () => {
       $ kv put -approval-reason=leak secret/db password=second
       ! The request has not run. It needs 1 approval from the group "security". It waits for "bob".
       ! Approvers use: strongroom approvals approve <accessor>
-      ! Then run it with: strongroom approvals run <accessor>
-      exit 2"
+      ! The last approval applies it. See the result with: strongroom approvals show <accessor>
+      exit 3"
     `);
     const id = await pending();
     const shown = await site.session(
@@ -92,20 +92,22 @@ describe("a request at a gate", () => {
       Secret | Key | Change
       secret/db | password | written
 
-      written: gets a value, which is not compared with the old one, because you may not read the secret.
+      written: gets a value, which is not compared with the old one.
 
       Change ID: <id>
 
       Key | Value
       ID | <accessor>
-      State | approved
+      State | applied
       Requester | ann
       Request | Change secret/db
       Reason | leak
+      Details | secret/db version 2
       Approved by | bob
-      Expires | 2030-01-02T00:00:00Z"
+      Ended by | bob"
     `);
-    expect(await site.get("db")).toEqual({ password: "first" });
+    expect(await site.get("db")).toEqual({ password: "second" });
+    expect((await site.run(bob("approvals list -decided"))).out).toMatch(/applied +ann +Change secret\/db +leak/);
     expect(await site.run(ann(`approvals run -wait -field=version ${id}`))).toEqual({ code: 0, out: "2", err: "" });
     expect((await site.run(ann(`approvals run ${id}`))).code).toBe(2);
     expect(await site.get("db")).toEqual({ password: "second" });

@@ -80,27 +80,20 @@ describe("the advice of a message", () => {
     const { err } = await as("ann", "kv patch secret/shop/db port=1");
     expect(err).toContain("needs 1 approval, like all changes of secret/shop/");
     expect(err).not.toMatch(/capability|API|data\//);
-    const approved = async (words: string) => {
-      const held = await as("ann", `kv ${words} ${/-approval-reason=TEXT/.exec(err)?.[0]}`);
-      expect((await as("bob", /use: strongroom (.*)/.exec(held.err)?.[1])).out).toMatch(
-        /Change secret\/shop\/db.*port +added/s,
-      );
-      return COMMAND.exec(held.err)?.[1];
-    };
-    const [first, second] = [
-      await approved("patch secret/shop/db port=1"),
-      await approved("put -cas=1 secret/shop/db port=2"),
-    ];
-    expect((await as("ann", first)).code).toBe(0);
-    expect((await as("ann", second)).err).toContain("has ended, because the secret was changed after this request");
-    expect((await as("ann", "approvals list -mine")).out).toMatch(/done.*cannot run.*the secret was changed/s);
+    const ask = (words: string) => as("ann", `kv ${words} ${/-approval-reason=TEXT/.exec(err)?.[0]}`);
+    const approve = (held: { readonly err: string }) => as("bob", /use: strongroom (.*)/.exec(held.err)?.[1]);
+    const [first, second] = [await ask("patch secret/shop/db port=1"), await ask("put -cas=1 secret/shop/db port=2")];
+    expect((await approve(first)).out).toMatch(/Change secret\/shop\/db.*port +added/s);
+    expect((await as("ann", COMMAND.exec(first.err)?.[1])).out).toMatch(/State +applied/);
+    expect((await approve(second)).err).toContain("because the secret was changed after this request");
+    expect((await as("ann", "approvals list -mine")).out).toMatch(/applied.*cannot run.*the secret was changed/s);
     expect(await site.get("shop/db")).toEqual({ password: "hunter2", port: "1" });
 
     const waiting = await as("ann", "kv patch -approval-reason=TEXT secret/shop/db port=3");
     await site.person("cat");
     await site.write("sys/shares/secret/shop/approver:person:cat", {});
     await site.run("delete sys/shares/secret/shop/approver:person:bob");
-    expect((await as("ann", COMMAND.exec(waiting.err)?.[1])).err).toMatch(/has ended.*"cat".*make a new request/);
+    expect((await as("ann", COMMAND.exec(waiting.err)?.[1])).out).toMatch(/cannot run.*"cat".*make a new request/s);
   });
 });
 

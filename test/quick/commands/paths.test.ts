@@ -1,7 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { COMMANDS, flagUse, positionalUses } from "@strongroom/cli/testing";
-import { CLUSTER_VERSION_KEY, encodeClusterVersion, PREVIOUS_RELEASE, runTransaction } from "@strongroom/storage";
 import { openCluster } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { Site } from "./site.ts";
@@ -122,11 +121,7 @@ describe("a path", () => {
 
   it("is refused with + while a member could misread it", async () => {
     const cluster = await openCluster();
-    const row = encodeClusterVersion(PREVIOUS_RELEASE.clusterVersion);
-    await runTransaction(cluster.store, (tx) => tx.put(CLUSTER_VERSION_KEY, 0, row), {
-      mode: "write",
-      deadlineMs: Infinity,
-    });
+    await cluster.lowerVersion();
     const query = new Map([["path", ["secret/+/prod/"]]]);
     await expect(cluster.call("read", "sys/audit-search", { query })).rejects.toThrow("needs cluster version 13");
   });

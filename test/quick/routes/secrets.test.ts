@@ -33,9 +33,10 @@ interface Change {
 }
 
 const ALL = '["create", "read", "update", "patch", "delete", "list", "sudo"]';
+/** A second approval is missing, so no write is applied. */
 const POLICIES = {
   requester: `path "*" { capabilities = ${ALL}
-    control_group = { factor "f" { identity { group_names = ["approvers"] approvals = 1 } } } }`,
+    control_group = { factor "f" { identity { group_names = ["approvers"] approvals = 2 } } } }`,
   approver: `path "*" { capabilities = ${ALL} }`,
 };
 /** Where texts commonly have a secret. */

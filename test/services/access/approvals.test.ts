@@ -125,10 +125,10 @@ describe("a gate", () => {
     expect(await waiting).toMatch(/password +first/);
   });
 
-  it("shows a write without its value, and runs it later", async () => {
+  it("shows a write without its value, and its approval applies it", async () => {
     const held = await ours("ann", "kv put -approval-reason=rotation secret/db password=second");
     const id = await nextRequest();
-    expect(held).toMatchObject({ code: 2, err: expect.stringContaining(`approvals run ${id}`) });
+    expect(held).toMatchObject({ code: 3, err: expect.stringContaining(`approvals show ${id}`) });
     expect((await ours("bob", "approvals list")).out).toContain("writes password");
     const { out } = await ours("bob", `approvals show ${id}`);
     expect(out).toMatch(/password +written/);
@@ -136,17 +136,16 @@ describe("a gate", () => {
     expect((await ours("bob", `approvals show -values ${id}`)).err).toContain("may read the object");
     expect((await ours("bob", `approvals approve -change-id=0 ${id}`)).err).toContain("has changed since you saw");
     await ours("bob", `approvals approve -change-id=${/Change ID: (\w+)/.exec(out)?.[1]} ${id}`);
-    expect(await ours("ann", `approvals run ${id}`)).toMatchObject({ code: 0 });
     expect(await operate("kv get -field=password secret/db")).toBe("second");
   });
 
-  it("fails a held write of OpenBao's command line, which runs it by its ID", async () => {
+  it("fails a held write of OpenBao's command line, whose approval applies it", async () => {
     const { stderr } = await bao("ann", "kv put secret/db password=third").catch((error) => error);
     const id = await nextRequest();
-    expect(stderr).toContain(`write accessor=${id} to sys/approvals/run`);
+    expect(stderr).toContain(`the ID ${id}. The last approval applies it.`);
     await ours("bob", `approvals approve ${id}`);
-    await bao("ann", `write sys/approvals/run accessor=${id}`);
     expect(await operate("kv get -field=password secret/db")).toBe("third");
+    await bao("ann", `write sys/approvals/run accessor=${id}`);
   });
 
   it("tells the writer of a batch to ask for the secret alone", async () => {

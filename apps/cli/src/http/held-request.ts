@@ -1,7 +1,7 @@
 /** What a command does when a gate holds its request: it says who must approve, and waits if it was told to. */
 import type { Api, ApiResponse } from "@strongroom/client/commands";
 import type { AppliedSecret, Decision, HeldRequest } from "@strongroom/workflows/responses";
-import { isTemporary, RemoteError } from "../errors.ts";
+import { EXIT, isTemporary, RemoteError } from "../errors.ts";
 import { pause } from "../wait.ts";
 
 export interface ApprovalSettings {
@@ -19,6 +19,7 @@ const PAUSE_MS_MAX = 5_000;
 /** A gate holds the request, and the command does not wait for it. */
 export class HeldError extends RemoteError {
   readonly held: HeldRequest;
+  readonly exitCode: number = EXIT.held;
 
   constructor(held: HeldRequest, status: number) {
     const next = held.apply_on_approval
@@ -54,8 +55,11 @@ export async function followGate(api: Api, response: ApiResponse, settings: Appr
   if (typeof id !== "string" || (response.json?.warnings ?? []).length === 0) return response;
   const held = heldRequestOf(await api.call({ ...about("sys/control-group/request", id), preflight: true }));
   if (!settings.waits && !held.ended) throw new HeldError(held, response.status);
-  const { applied } = await waitForDecision(api, held, settings.say);
-  if (applied === undefined) return api.send({ ...about("sys/approvals/run", id), anyContent: true });
+  const { applied, applied_in: requestId } = await waitForDecision(api, held, settings.say);
+  if (applied === undefined) {
+    const run = await api.send({ ...about("sys/approvals/run", id), anyContent: true });
+    return requestId === undefined ? run : { ...run, requestId };
+  }
   const json = appliedBody(applied);
   return { ...response, json, text: JSON.stringify(json) };
 }

@@ -23,10 +23,11 @@ const REQUESTS_A_PAGE = 20;
 /** The node lists no more requests in one response. */
 const LIMIT_MAX = 200;
 
-/** Lists the user's own requests, or those that wait for the user's approval. A token without an entity has neither. */
-export function useHeldRequests(whose: "own" | "waiting"): UseQueryResult<HeldRequests> {
+/** Lists the requests that the user has made, has to decide or has decided. A token without an entity has none. */
+export function useHeldRequests(whose: "own" | "waiting" | "decided"): UseQueryResult<HeldRequests> {
   const enabled = Boolean(useSession()?.entityId);
-  return useRead("sys/approvals", { query: { mine: whose === "own" }, enabled, everyMs: POLL_MS });
+  const query = whose === "decided" ? { decided: true } : { mine: whose === "own" };
+  return useRead("sys/approvals", { query, enabled, everyMs: POLL_MS });
 }
 
 /** Pages through the requests that wait for the user's approval, the oldest first. */
@@ -52,9 +53,14 @@ export function isOpen({ state }: HeldRequest): boolean {
   return state === "pending" || state === "approved";
 }
 
-/** True if the last approval has applied the request or failed to, which its author may not have seen. */
-export function endedByApproval({ apply_on_approval: applies, state, ended }: HeldRequest): boolean {
-  return applies === true && (state === "done" || state === "refused" || ended?.entity_id === "");
+/** Returns the requests that others have applied or ended, which their author may not have seen. The newest result comes first. */
+export function resultsOf(requests: readonly HeldRequest[]): readonly HeldRequest[] {
+  const endMs = ({ ended }: HeldRequest): number => Date.parse(ended?.time ?? "");
+  return requests
+    .filter(({ apply_on_approval: applies, state, ended }) =>
+      state === "done" ? applies : state === "refused" || ended?.entity_id === "",
+    )
+    .toSorted((a, b) => endMs(b) - endMs(a));
 }
 
 export function requestHref(id: string): string {

@@ -1,6 +1,6 @@
 /** What the pipeline asks about approvals. `@strongroom/system` implements it. */
 import type { Justification } from "@strongroom/audit";
-import type { LogicalError, LogicalRequest } from "@strongroom/logical";
+import type { LogicalError, LogicalRequest, Origin } from "@strongroom/logical";
 import type { Gate } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
@@ -22,6 +22,8 @@ export interface GatedRequest<Services> extends Requester<Services> {
   readonly request: CoreRequest;
   readonly target: Target;
   readonly asked: LogicalRequest;
+  /** Derives the origin of what the request creates. Call it before any write. */
+  readonly origin: () => Origin;
 }
 
 /** The methods refuse by throwing `LogicalError`. They return it if they have ended the request, which must be committed. */

@@ -1,5 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
+export type { ApprovedCall, SentCall } from "./approved-call.ts";
 export type { BatchWrite } from "./batch-writer.ts";
 export type { ConditionSource, ConditionSurvey } from "./condition-source.ts";
 export type { AuditDevicesView, CoreDependencies } from "./dependencies.ts";

@@ -16,10 +16,18 @@ import { type Namespace, ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
 import type { Approval } from "../policies/permission.ts";
-import { type AuthInfo, type CoreRequest, type LeaseInfo, namespacePrefix, type WrapInfo } from "../request/request.ts";
+import {
+  type AuthInfo,
+  type CoreRequest,
+  type CoreResult,
+  type LeaseInfo,
+  namespacePrefix,
+  type WrapInfo,
+} from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Commands } from "../token/token-revoker.ts";
+import type { ApprovedCall, CallAuthor, SentCall } from "./approved-call.ts";
 import type { BatchWriter } from "./batch-writer.ts";
 import type { PutInTrash } from "./trashed-object.ts";
 
@@ -47,12 +55,16 @@ export class SystemContext implements RequestContext {
   origin: (uses?: "sudo" | "memberships") => Origin;
   /** Returns writes that can be made in the request's transaction, for a path that declares a batch of writes. */
   batchOf: BatchWriter = noBatch;
+  /** Does the same for one held write, to any path that runs in a transaction. */
+  approvedCall: (call: SentCall, author: CallAuthor) => ApprovedCall = noBatch;
   /** Set for a path that declares `trash`, once the cluster has one. A deletion without it is final. */
   putInTrash: PutInTrash | undefined;
   /** Set for a path that declares `needsNoRule`. */
   readonly others: OtherPaths | undefined;
   /** A handler sets it to answer with the response to this request, which runs after the transaction. */
   forwarded: CoreRequest | undefined;
+  /** A handler sets it to answer with the stored response of another request. */
+  replayed: CoreResult | undefined;
   /** Set if the policy hides keys from this list. The pipeline removes them, whether or not the handler does. */
   showsKey: ((key: string) => boolean) | undefined;
   /** Set if the request has passed a gate. */
@@ -161,7 +173,11 @@ export class SystemContext implements RequestContext {
   }
 
   doAfterCommit(work: AfterCommit): void {
-    this.afterCommit = work;
+    const before = this.afterCommit;
+    this.afterCommit = async (...given) => {
+      await before?.(...given);
+      await work(...given);
+    };
   }
 }
 

@@ -78,6 +78,11 @@ interface SystemAccess {
    * `SystemContext.batchOf`.
    */
   readonly batch?: "reads" | "writes";
+  /**
+   * The last approval applies a held write to this path, as it does one to a KV engine. `secrets`: only if its `mountedPath` is in
+   * such an engine. The path must run in a transaction.
+   */
+  readonly appliesOnApproval?: true | "secrets";
   /** The body is audited only with the writes of its batch. */
   readonly omitsAuditedBody?: true;
   /** The handler does nothing for a token with limited uses, so the request spends none of them. */

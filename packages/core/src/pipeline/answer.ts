@@ -97,6 +97,7 @@ function engineAnswer(attempt: Attempt, target: EngineTarget, response: LogicalR
 }
 
 function systemAnswer(response: LogicalResponse, target: SystemTarget, context: SystemContext): CoreResult {
+  if (context.replayed !== undefined) return context.replayed;
   const { mount } = target;
   const result = systemResult(response, mount.type, declaredOf(target).reply);
   const { auth, lease, wrap } = context;

@@ -17,6 +17,7 @@ import type { Bearer } from "../token/authenticator.ts";
 import { afterThisUse, spendUse } from "../token/token-use.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant, wrap } from "./answer.ts";
+import { approvedCall } from "./approved-call.ts";
 import { BatchOfWrites } from "./batch-writes.ts";
 import { unfilterable } from "./filtered-list.ts";
 import { atGate, finishApproved, refuseChanged } from "./gate.ts";
@@ -102,8 +103,11 @@ async function serve(attempt: Attempt): Promise<Outcome> {
     const record = changeRecorder(attempt, admitted);
     return { kind: "effect", target, asked, context: SystemContext.of(context), origin, record };
   }
-  if (target.kind === "system" && target.declared?.batch === "writes")
-    SystemContext.of(context).batchOf = (writes, author) => new BatchOfWrites(attempt, writes, author);
+  if (target.kind === "system" && target.declared?.batch === "writes") {
+    const own = SystemContext.of(context);
+    own.batchOf = (writes, author) => new BatchOfWrites(attempt, writes, author);
+    own.approvedCall = (call, author) => approvedCall({ attempt, context: own, handle }, call, author);
+  }
   if (attempt.preparing) return prepare(attempt, admitted);
   await NEXT_STAGE;
   return await handle(attempt, admitted);
@@ -144,7 +148,8 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   if (context instanceof SystemContext && context.forwarded) return { kind: "forward", request: context.forwarded };
   // A refusal would spend a use of a limited token.
   meter.holdResult(resultBytes(outcome.result), attempt.bearer?.useLimited === true);
-  const result = state.request.wrapTtlSeconds === undefined ? outcome.result : wrap(attempt, outcome.result);
+  const wraps = state.request.wrapTtlSeconds !== undefined && !state.runsInApproval;
+  const result = wraps ? wrap(attempt, outcome.result) : outcome.result;
   state.once?.store(tx, result, resolved);
   return { kind: "answer", result, afterCommit: context instanceof SystemContext ? context.afterCommit : undefined };
 }

@@ -63,6 +63,7 @@ describe("a request", () => {
   it("that ends at a stricter gate is audited as one that its policies allow", async () => {
     await gate();
     await world.put("a");
+    await world.lowerVersion();
     const { accessor } = wrapOf(await world.callAs("ann", "update", "secret/data/a", { body: { data: { n: 1 } } }));
     await world.callAs("bob", "update", "sys/control-group/authorize", { body: { accessor } });
     await world.policy("p", `path "secret/*" { capabilities = ["update"] ${GATE.replace("= 1", "= 2")} }`);

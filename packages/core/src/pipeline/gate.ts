@@ -11,6 +11,7 @@ import type { CoreRequest } from "../request/request.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant } from "./answer.ts";
 import { callHandler, prepare, unmetNeed } from "./handler.ts";
+import { originOf } from "./origin.ts";
 import { MUST_WRITE, type Outcome } from "./outcome.ts";
 import type { Gated } from "./permit.ts";
 import type { Attempt } from "./request-state.ts";
@@ -30,7 +31,8 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   if (request.approved === undefined) requireMayWait(request, gate);
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) throw noHandler(request.path);
-  const gated = { ...requesterOf(attempt), gate, request, target: admitted.target, asked };
+  const origin = () => originOf(attempt);
+  const gated = { ...requesterOf(attempt), gate, request, target: admitted.target, asked, origin };
   state.approval = permit;
   if (admitted.context instanceof SystemContext) admitted.context.approval = permit;
   if (request.approved !== undefined) return ending(attempt, services.gatekeeper.pass(gated, request.approved));

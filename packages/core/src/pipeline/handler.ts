@@ -32,7 +32,7 @@ export function unmetNeed({ state, mode }: Attempt, { definition }: Call): Resta
 export async function prepare(
   { services, state, tx, meter }: Attempt,
   { target, asked, context }: Admitted,
-): Promise<Restart> {
+): Promise<Extract<Restart, { readonly reason: "prepared" }>> {
   await state.trail.written();
   const { definition, fields } = callOf(target.match, asked);
   const { deadlineMs, signal } = state.request;

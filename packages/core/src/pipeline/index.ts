@@ -1,5 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
+export { decodeAnswer, encodeAnswer } from "../idempotency/stored-answer.ts";
 export { MAX_REASON_LENGTH, reasonOf } from "./justification.ts";
 export { ownReadOf } from "./own-read.ts";
 export { requestCommands } from "./request-commands.ts";

@@ -36,6 +36,8 @@ export interface RequestState extends RoutedRequest {
   approvals?: Approvals;
   /** Set while the request is past a gate. */
   approval?: Approval | undefined;
+  /** Set for a held call that runs in the transaction of its last approval. Its response is stored, and wrapped when it is fetched. */
+  runsInApproval?: true;
   /** True while the handler of a request runs that is not approved yet, and false afterwards; see `asksPolicies`. */
   isRehearsal?: boolean;
   /** Set if a membership with an end may have mattered: one of the token, or of a creator whose gates it meets. */

@@ -111,7 +111,8 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     endOtherLogins: (role) => services.tokens.loginEnds.end(tx, target.engine, { role, nowMs, except: entry }),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },
     origin: () => originOf(attempt),
-    delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), originOf(attempt), names),
+    delegate: (names) => delegate(services, tx, present(bearer, "a login delegates nothing"), originOf(attempt), names),
+    runsInApproval: state.runsInApproval,
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
     clusterVersion: () => clusterVersionOf(tx),
     importState: (id) =>

@@ -11,6 +11,7 @@ import {
 import { ROOT_POLICY } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { enclosingOwner, inNamespace, namespaceOf, type Owned } from "../common/namespace.ts";
+import type { Bearer } from "../token/authenticator.ts";
 import { pathInMethod } from "../token/subjects.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import { choosesFreely, type MandateParts } from "./mandate.ts";
@@ -22,7 +23,7 @@ const MOST_ANCESTORS = 100;
 export async function delegate(
   parts: MandateParts,
   tx: Transaction,
-  token: TokenEntry,
+  { entry: token, delegation: earlier }: Pick<Bearer, "entry" | "delegation">,
   origin: Origin,
   names: readonly string[] = [],
 ): Promise<Delegation> {
@@ -45,8 +46,9 @@ export async function delegate(
     entityId,
     ...(noIdentityPolicies && { noIdentityPolicies }),
   };
-  const login = await loginOf(parts, tx, token);
-  const delegation = { policies, grantor, origin: { ...login, ...origin } };
+  // The rows of a token that has ended no longer tell its parents and its role.
+  const login = earlier?.origin ?? (await loginOf(parts, tx, token));
+  const delegation = { policies, grantor: earlier?.grantor ?? grantor, origin: { ...login, ...origin } };
   const { gone } = checkOwner(parts, tx, delegation);
   if (gone !== undefined) throw refused(`this token cannot own a link, a webhook or a reference: ${gone}`);
   return delegation;

@@ -121,7 +121,7 @@ export class StandingService {
 
   /** Delegates all permissions of a token to standing access of `sys/`. */
   delegate(tx: Transaction, token: TokenEntry, origin: Origin): Promise<Delegation> {
-    return delegate(this.#parts, tx, token, origin);
+    return delegate(this.#parts, tx, { entry: token }, origin);
   }
 
   mandateOf(tx: Transaction, delegation: Delegation | undefined, mode: Mode = "read"): BoundMandate {
@@ -137,7 +137,7 @@ export class StandingService {
     const identity = this.#parts.identities.ofToken(tx, token);
     if (gone !== undefined || identity === undefined)
       return { gone: gone ?? "its owner's entity is disabled or deleted" };
-    return { entry: { ...token, policies }, hash: NO_BYTES, useLimited: false, identity };
+    return { entry: { ...token, policies }, hash: NO_BYTES, useLimited: false, identity, delegation };
   }
 
   /** Stops a link or a webhook until a token adopts it. Returns false if there is none at `path`. Throws `LogicalError`. */

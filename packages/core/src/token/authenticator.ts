@@ -2,7 +2,7 @@
  * Authenticates a token. The error is the same whether it is missing, unknown, closing, logged out, expired, of an ended login,
  * sent from a network that it is not bound to, used outside of its namespace, or belongs to a disabled entity.
  */
-import { beforeCutOver, type Caller } from "@strongroom/logical";
+import { beforeCutOver, type Caller, type Delegation } from "@strongroom/logical";
 import { Networks, present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
@@ -31,6 +31,8 @@ export interface Bearer {
   /** True if the token has a limited number of uses; this request is one of them. */
   readonly useLimited: boolean;
   readonly identity: Identity;
+  /** Set if the token may have ended, and acts by this delegation. */
+  readonly delegation?: Delegation;
 }
 
 interface Circumstances {

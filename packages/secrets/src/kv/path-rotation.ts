@@ -263,7 +263,7 @@ function merge(context: RequestContext, before: RotationRow | undefined, given: 
   }
   // Throws if there is no such policy.
   if (given.get("password_policy")) context.generatePassword?.(passwordPolicy);
-  const kept = before?.key === key ? before : { ...before, sinceMs: context.nowMs, version: 0 };
+  const kept = before?.key === key ? before : { ...before, sinceMs: context.nowMs, version: 0, isRequested: undefined };
   const overwrittenMs = before?.key === key && webhook !== undefined ? before.overwrittenMs : undefined;
   return { ...kept, periodSeconds, key, passwordPolicy, webhook, error: undefined, overwrittenMs };
 }

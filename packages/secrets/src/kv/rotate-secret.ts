@@ -192,7 +192,7 @@ function justChanged(): LogicalError {
 }
 
 function nextAttemptMs(storage: RowReader, name: string, row: RotationRow): number {
-  const dueMs = row.pending ? 0 : dueMsOf(row, storedMetadata(storage, name));
+  const dueMs = row.pending || row.isRequested ? 0 : dueMsOf(row, storedMetadata(storage, name));
   return Math.max(dueMs, rotationFreeMs(stateOf(row), TAKEOVER_MS));
 }
 
@@ -256,7 +256,7 @@ function throughWebhook(work: Work, name: string, client: Client): Rotatable<Rot
   };
 }
 
-function storeValue(context: Writer, name: string, row: RotationRow, value: string): void {
+export function storeValue(context: Writer, name: string, row: RotationRow, value: string): void {
   const version = versionWith(context, name, row, value);
   writeVersion(context, version);
   const done = { sinceMs: context.nowMs, version: version.metadata.currentVersion + 1 };
@@ -264,6 +264,7 @@ function storeValue(context: Writer, name: string, row: RotationRow, value: stri
     ...row,
     ...done,
     pending: undefined,
+    isRequested: undefined,
     error: undefined,
     overwrittenMs: undefined,
   });

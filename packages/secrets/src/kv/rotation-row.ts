@@ -27,6 +27,8 @@ export interface RotationRow {
   readonly pending?: { readonly value: string; readonly id: string } | undefined;
   /** Until then a node may be calling the webhook, so no other value is sent. */
   readonly busyUntilMs?: number;
+  /** Set from the approval of a rotation through a webhook until it has succeeded. The job does not wait for the period then. */
+  readonly isRequested?: true | undefined;
   /** The reason why the last attempt failed. */
   readonly error?: string | undefined;
   /** The time of the first write since the last rotation that has changed the key of a webhook. */

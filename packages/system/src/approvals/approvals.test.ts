@@ -85,7 +85,8 @@ describe("a gate", () => {
     });
   });
 
-  it("runs a write once when two nodes race for it", async () => {
+  it("runs a write once when two nodes race for it during an upgrade", async () => {
+    await world.lowerVersion();
     const held = await approved("update", "secret/data/db", { body: { data: { password: "next" } } });
     expect(await world.read("secret/data/db")).toMatchObject(SECRET);
     const runs = [unwrap(held), unwrap(held), sendAccessor(world, "ann", "approvals/run", held.accessor)];
@@ -183,7 +184,8 @@ describe("a gate", () => {
     ]);
   });
 
-  it("does not let an approved creation overwrite a secret", async () => {
+  it("does not let an approved creation overwrite a secret during an upgrade", async () => {
+    await world.lowerVersion();
     const held = await approved("update", "secret/data/new", { body: SECRET });
     await world.write("secret/data/new", SECRET);
     await expect(unwrap(held)).rejects.toThrow("created or deleted");

@@ -1,7 +1,6 @@
 /** `sys/change`: sets and removes keys of many secrets, whole or not at all, and undoes no other client's write (ADR 114). */
 import { isWithin, type Namespace } from "@strongroom/core/common";
 import { defineSystemPath, type SystemBackend, type SystemPath, targetOf } from "@strongroom/core/endpoint";
-import { encodeTokenEntry } from "@strongroom/core/token";
 import { LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { MAX_WRITES, requireBatchClient } from "../batch/batch-write.ts";
@@ -12,7 +11,7 @@ import { ended, type HoldServices, hold } from "./gatekeeper.ts";
 import { type Applier, applyPlan, prepareChange } from "./held-change.ts";
 import { HeldRequests } from "./held-requests.ts";
 import { predatesRestore, RESTORED } from "./obstacle.ts";
-import type { HeldChange, SecretsSubject } from "./request-rows.ts";
+import type { SecretsSubject, SentKeys } from "./request-rows.ts";
 
 export function changePath(
   services: Applier["services"] & HoldServices,
@@ -24,6 +23,7 @@ export function changePath(
     access: "authenticated",
     follows: "token",
     batch: "writes",
+    appliesOnApproval: true,
     omitsAuditedBody: true,
     fields: {
       secrets: {
@@ -45,7 +45,8 @@ export function changePath(
       },
       apply_on_approval: {
         type: "bool",
-        description: "If a gate holds the change, the last approval applies it, with your rights of that moment.",
+        description:
+          "If a gate holds the change, answer with 200 and a wrapping token in place of the error request_held.",
         default: false,
       },
     },
@@ -66,14 +67,20 @@ export function changePath(
           if (gate === undefined)
             return { kind: "data", data: { secrets: await applyPlan(scope, plan, () => batch.write(gate)) } };
           requireHoldable(applier, plan);
-          const author = fields.get("apply_on_approval") ? await authorOf(applier) : undefined;
           const held = await batch.hold(gate, (sent) => {
             const target = present(
               targetOf(applier.systems, services.mounts.table(tx, "read"), request.path),
               "it is served",
             );
-            const change = { secrets: subjectOf(plan), change: { seen: seenOf(plan), author } };
-            return hold({ ...requester, gate, request: sent, target, asked }, change);
+            return hold(
+              { ...requester, gate, request: sent, target, asked, origin: context.origin },
+              {
+                secrets: subjectOf(plan),
+                change: { seen: seenOf(plan) },
+                sent: plan.map(sentKeysOf),
+                expectsHold: fields.get("apply_on_approval"),
+              },
+            );
           });
           context.answerWrap(held.result.wrap);
           context.doAfterCommit(held.afterCommit);
@@ -85,7 +92,7 @@ export function changePath(
     description:
       "It needs no rule of its own. Each secret is authorized, limited and audited like a single write, and one that exists " +
       "needs read too, or a share as proposer. The change is refused if one of its keys no longer has the value that you have read. " +
-      "Other keys may have changed, but for a proposer any later version is a conflict. If a gate stops any secret, the whole change is held for the approvers of all gates.",
+      "Other keys may have changed, but for a proposer any later version is a conflict. If a gate stops any secret, the whole change is held for the approvers of all gates. The last approval applies it.",
   });
 }
 
@@ -121,11 +128,9 @@ function requireHoldable({ context }: Applier, plan: readonly PlannedSecret[]): 
     throw refused("this change needs approval in a namespace with a seal of its own: log in to that namespace");
 }
 
-/** The delegation outlasts the token, so that the author need not stay logged in. */
-async function authorOf({ services, context }: Applier): Promise<HeldChange["author"]> {
-  const { transaction, token } = context;
-  const delegation = await services.standing.delegate(transaction, token, context.origin());
-  return { delegation, token: Buffer.from(encodeTokenEntry(token)).toString("base64") };
+function sentKeysOf({ edit: { path, keys }, place }: PlannedSecret): SentKeys {
+  const named = (isRemoval: boolean) => [...keys].flatMap(([key, value]) => (!value === isRemoval ? key : []));
+  return { name: place?.name ?? path, written: named(false), removed: named(true) };
 }
 
 function subjectOf(plan: readonly PlannedSecret[]): SecretsSubject {

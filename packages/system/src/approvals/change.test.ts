@@ -169,6 +169,7 @@ describe("a held change", () => {
     expect(await sendAccessor(world, "ann", REQUEST, id)).toMatchObject(done);
     expect(await world.time.advanceUntil(watch.take(1))).toMatchObject([{ request: done }]);
     await watch.close();
+    expect(await sendAccessor(world, "ann", RUN, id)).toMatchObject({ secrets: applied });
     await expect(sendAccessor(world, "ann", RUN, id)).rejects.toMatchObject({ subcode: "request_done" });
     expect(await identityRows(world, "approval-payload")).toEqual([]);
   });
@@ -240,8 +241,9 @@ describe("a held change", () => {
     expect(await world.get("prod/db")).toEqual(STORED);
   });
 
-  it("waits for its author to unwrap it, unless she has asked otherwise", async () => {
+  it("waits for its author to unwrap it during an upgrade, unless she has asked otherwise", async () => {
     const edit = await newUrl("prod/db");
+    await world.lowerVersion();
     const [first, second] = [
       await holdChange(world, [edit], { applies: false }),
       await holdChange(world, [edit], { applies: false }),

@@ -18,8 +18,8 @@ type Approver = Pick<SystemContext, "identity" | "token">;
 const MAX_APPROVALS = 64;
 
 /**
- * Makes the approvals of a write stand for its object as it is now, and drops those of an earlier state. `seen` is the basis
- * that the approver was shown, or empty.
+ * Drops the approvals that stand for an earlier state of a write's object. `seen` is the basis that the approver was shown, or
+ * empty.
  */
 export function rebased(found: FoundRequest, write: HeldWrite | undefined, seen: string): FoundRequest {
   const { requests, request } = found;
@@ -30,42 +30,50 @@ export function rebased(found: FoundRequest, write: HeldWrite | undefined, seen:
     }
     return found;
   }
-  const { payload, basis } = write;
-  if (seen !== "" && seen !== basis) {
+  if (seen !== "" && seen !== write.basis) {
     throw refused("the object has changed since you saw the request: look at it again", "object_changed");
   }
-  if (payload.basis === undefined || payload.basis === basis) return found;
-  requests.savePayload(request, { ...payload, basis });
   return isOutdated(write) ? { requests, request: { ...request, approvals: [] } } : found;
 }
 
-/**
- * A second approval by one entity adds nothing. The last approval of an access begins the membership. The notice
- * of a change that its last approval applies waits for the result.
- */
-export function approve(found: FoundRequest, approver: Approver): HeldRequest {
+/** Returns the request with the client's approval, and stores nothing. A second approval by one entity adds nothing. */
+export function withApproval(found: FoundRequest, approver: Approver): HeldRequest {
   const { requests, request } = found;
   const entityId = requireApprover(found, approver);
   if (requests.identityOf(request.requesterId) === undefined) throw refused("the requester is disabled or deleted");
   if (request.subject.kind === "call" && requests.payloadOf(request) === undefined) {
     throw refused("the namespace of the request is sealed, locked or deleted");
   }
-  const isNew = !requests.hasApproval(request, entityId);
-  if (isNew && request.approvals.length >= MAX_APPROVALS)
-    throw refused(`a request takes at most ${MAX_APPROVALS} approvals`);
+  if (requests.hasApproval(request, entityId)) return request;
+  if (request.approvals.length >= MAX_APPROVALS) throw refused(`a request takes at most ${MAX_APPROVALS} approvals`);
   const others = creatorEntities(knownCreators(approver.token)).filter((id) => id !== approver.token.entityId);
   const creatorIds = others.length > 0 ? others : undefined;
-  const approvals = [...request.approvals, { entityId, creatorIds, timeMs: requests.nowMs }];
-  let approved = isNew ? { ...request, approvals } : request;
-  if (!requests.hasApproval(approved, entityId))
-    throw denied("the person behind this token has already approved the request");
-  if (isNew) requests.save(approved);
+  const approved = { ...request, approvals: [...request.approvals, { entityId, creatorIds, timeMs: requests.nowMs }] };
+  if (requests.hasApproval(approved, entityId)) return approved;
+  throw denied("the person behind this token has already approved the request");
+}
+
+/**
+ * Stores the approvals of `approved`, which stand for the object of `write` as it is now. The last approval of an access
+ * begins the membership.
+ */
+export function storeApproval(
+  { requests, request }: FoundRequest,
+  approved: HeldRequest,
+  { write, entityId }: { readonly write: HeldWrite | undefined; readonly entityId: string },
+): HeldRequest {
+  if (write?.payload.basis !== undefined && write.payload.basis !== write.basis)
+    requests.savePayload(request, { ...write.payload, basis: write.basis });
+  if (approved !== request) requests.save(approved);
   if (requests.missing(approved).length > 0) return approved;
   if (approved.subject.kind === "access") {
     grantAccess({ requests, request: approved }, approved.subject);
-    approved = requests.close(approved, { state: "done", entityId, reason: "" });
-  } else if (approved.subject.appliesOnApproval || requests.missing(request).length === 0) return approved;
-  notify(requests, approved, "approved");
+    const done = requests.close(approved, { state: "done", entityId, reason: "" });
+    notify(requests, done, "approved");
+    return done;
+  }
+  const wasApproved = requests.missing(request).length === 0 && !(write && isOutdated(write));
+  if (!wasApproved) notify(requests, approved, "approved");
   return approved;
 }
 

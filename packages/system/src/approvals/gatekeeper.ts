@@ -4,19 +4,20 @@ import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
 import type { AfterCommit, CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
 import { changesState, type InspectedWrite, type InspectorServices, reasonOf } from "@strongroom/core/pipeline";
 import { type CoreRequest, type CoreResult, HELD_STATUS, type WrapInfo } from "@strongroom/core/request";
-import { creatorsWith } from "@strongroom/core/token";
+import { creatorsWith, encodeTokenEntry } from "@strongroom/core/token";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
+import { storePathOf } from "../access/secret-names.ts";
 import { counted } from "./approval-metrics.ts";
 import { isBlind } from "./blind-write.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
-import { secretCall } from "./held-secret.ts";
+import { secretCall, sentKeys } from "./held-secret.ts";
 import { heldWrite, isOutdated } from "./held-write.ts";
 import { lastMovesOf, obstacleOfMove } from "./moved-secrets.ts";
 import { notify } from "./notices.ts";
 import { changedGate, end, obstacleOfWrite, predatesRestore, RESTORED } from "./obstacle.ts";
-import { type HeldCall, type HeldRequest, PAYLOAD_ROW, PAYLOADS, type Payload } from "./request-rows.ts";
+import { type Author, type HeldCall, type HeldRequest, PAYLOAD_ROW, PAYLOADS, type Payload } from "./request-rows.ts";
 import { sealToken } from "./sealed-token.ts";
 import { shownParameters, shownPath } from "./shown-parameters.ts";
 
@@ -32,7 +33,7 @@ const PLACEHOLDER = {
 
 export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, justification, finish };
 
-export type HoldServices = RequestServices & InspectorServices & Pick<CoreServices, "wrapper">;
+export type HoldServices = RequestServices & InspectorServices & Pick<CoreServices, "standing" | "wrapper">;
 
 interface Held {
   readonly result: CoreResult & {
@@ -43,10 +44,15 @@ interface Held {
   readonly afterCommit: AfterCommit;
 }
 
-/** `sys/change` holds its request itself, and passes what only it knows. */
+/** What only `sys/change` knows of its request, which it holds itself. */
+interface KnownChange extends Pick<HeldCall, "secrets">, Pick<Payload, "change" | "sent"> {
+  /** True if the client knows that the last approval applies the change. */
+  readonly expectsHold?: boolean;
+}
+
 export async function hold(
   gated: GatedRequest<HoldServices>,
-  { secrets, change }: Pick<HeldCall, "secrets"> & Pick<Payload, "change"> = {},
+  { secrets, change, sent, expectsHold = false }: KnownChange = {},
 ): Promise<Held> {
   const { services, tx, nowMs, bearer, gate, request, target, asked } = gated;
   const requesterId = requireEntity(bearer.identity).id;
@@ -55,6 +61,7 @@ export async function hold(
   const place = namespaceOf(tx);
   const path = place.path.slice(requests.home.path.length) + shownPath(target);
   const named = secrets ?? secretCall(requests, place, { path, operation: asked.operation }, asked);
+  const author = expectsHold || (requests.keepsOutcomes && isApplied(gated)) ? await authorOf(gated) : undefined;
   const subject: HeldCall = {
     kind: "call",
     ...ownedBy(place),
@@ -62,7 +69,7 @@ export async function hold(
     operation: asked.operation,
     tokenHash: "",
     ...(named && { secrets: { name: named.name, title: named.title } }),
-    ...(change?.author && { appliesOnApproval: true }),
+    ...(author && { appliesOnApproval: true }),
   };
   // The stored state can be read only before the first write, which is that of the wrapping token with the request's ID.
   const draft: HeldRequest = {
@@ -85,13 +92,31 @@ export async function hold(
   const held = requests.add({ ...draft, id: wrap.accessor, subject: { ...subject, tokenHash } }, bearer.entry);
   PAYLOAD_ROW.write(services.identities.rows.view(tx), PAYLOADS + held.id, {
     ...payload,
+    ...(change ? { change: { ...change, author } } : { author }),
+    sent: sent ?? (named && sentKeys(named.name, gated)),
     sealedToken: sealToken(present(request.token, "a token was checked"), wrap.token, services.dependencies.entropy),
   });
   notify(requests, held, "requested");
-  const { status, next } = answerTo(request, held.id, change?.author !== undefined);
+  const { status, next } = answerTo(request, held.id, { applies: author !== undefined, expectsHold });
   const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. ${next}`;
   const result = { ...PLACEHOLDER, status, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
   return { result, afterCommit: counted(services, "request") };
+}
+
+/** True for the writes that their last approval applies. The requester runs any other, since only it may get the response. */
+function isApplied(gated: GatedRequest<HoldServices>): boolean {
+  const { tx, target, request } = gated;
+  if (!changesState(request.operation)) return false;
+  if (target.kind === "engine") return target.backend.secretState !== undefined;
+  const { appliesOnApproval, mountedPath = "" } = target.declared ?? {};
+  if (appliesOnApproval !== "secrets") return appliesOnApproval === true;
+  return storePathOf(gated, namespaceOf(tx), target.match?.captures.get(mountedPath) ?? "") !== undefined;
+}
+
+/** The delegation outlasts the token, so that the author need not stay logged in. */
+async function authorOf({ services, tx, bearer: { entry }, origin }: GatedRequest<HoldServices>): Promise<Author> {
+  const delegation = await services.standing.delegate(tx, entry, origin());
+  return { delegation, token: Buffer.from(encodeTokenEntry(entry)).toString("base64") };
 }
 
 /** Returns the call with the state that it sees, and without its token. */
@@ -121,13 +146,19 @@ async function payloadOf(
 }
 
 /** A client takes any 2xx of a write for "done", unless it has asked for something in place of the write's response. */
-function answerTo(request: CoreRequest, id: string, appliesOnApproval: boolean): { status: number; next: string } {
-  const wrapped = "Its ID is the accessor of the wrapping token.";
-  if (appliesOnApproval) return { status: 200, next: `${wrapped} The last approval applies it.` };
-  if (!changesState(request.operation) || request.wrapTtlSeconds !== undefined)
-    return { status: 200, next: `${wrapped} Unwrap that token once the request is approved.` };
+function answerTo(
+  request: CoreRequest,
+  id: string,
+  { applies, expectsHold }: { readonly applies: boolean; readonly expectsHold: boolean },
+): { status: number; next: string } {
+  const applied = "The last approval applies it.";
+  if (expectsHold || !changesState(request.operation) || request.wrapTtlSeconds !== undefined) {
+    const step = applies ? applied : "Unwrap that token once the request is approved.";
+    return { status: 200, next: `Its ID is the accessor of the wrapping token. ${step}` };
+  }
+  const step = applies ? applied : `Once it is approved, write accessor=${id} to sys/approvals/run.`;
   const next =
-    `It is held with the ID ${id}. Once it is approved, write accessor=${id} to sys/approvals/run. ` +
+    `It is held with the ID ${id}. ${step} ` +
     "A write with X-Vault-Wrap-TTL (-wrap-ttl) gets a wrapping token in place of this error.";
   return { status: HELD_STATUS, next };
 }

@@ -9,13 +9,17 @@ import { creatorsWith, joinedCreators, ORIGIN_LIST_MAX, type TokenEntry } from "
 import { creatorEntities, refused, type TokenCreators } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { fromHex, NO_BYTES } from "@strongroom/runtime";
-import type { Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction, VERSION_OF } from "@strongroom/storage";
 import { GENERATED_NAME } from "../access/login-names.ts";
 import { authMountOf } from "../identity/identity-body.ts";
 import {
+  DECIDERS,
   deleteRequest,
   type HeldRequest,
   idAt,
+  OUTCOME_ROW,
+  OUTCOMES,
+  type Outcome,
   PAYLOAD_ROW,
   PAYLOADS,
   type Payload,
@@ -38,6 +42,7 @@ export interface FoundRequest {
 
 /** With the limit of a call's size, this bounds what one entity can store. */
 const MAX_OF_AN_ENTITY = 32;
+const MAX_DECISIONS = 100;
 const MAX_GROUPS = 64;
 /** Keeps a command small. Further requests must be made again. */
 const MAX_REPLACED = 256;
@@ -77,6 +82,25 @@ export class HeldRequests {
     return own.flatMap(({ id }) => this.get(id) ?? []);
   }
 
+  /** The last requests that an entity has approved or refused, in the order of its decisions. */
+  decidedBy(entityId: string): readonly HeldRequest[] {
+    const decided = REQUESTER_ROW.read(this.view, DECIDERS + entityId)?.requests ?? [];
+    return decided.flatMap(({ id }) => this.get(id) ?? []);
+  }
+
+  noteDecision(entityId: string, { id, expiresMs }: HeldRequest): void {
+    if (!this.keepsOutcomes) return;
+    const before = REQUESTER_ROW.read(this.view, DECIDERS + entityId)?.requests ?? [];
+    const others = before.filter((each) => each.id !== id && this.nowMs < each.expiresMs);
+    const requests = [...others, { id, expiresMs }].slice(-MAX_DECISIONS);
+    REQUESTER_ROW.write(this.view, DECIDERS + entityId, { requests });
+  }
+
+  /** False while a member of the previous release could get an approval, or the call that fetches a response. */
+  get keepsOutcomes(): boolean {
+    return clusterVersionOf(this.tx) >= VERSION_OF.appliedWrites;
+  }
+
   /** The positions of the open requests that name an approver or one of its groups, oldest first. */
   async queueOf({ entity, templates: { groups } }: Identity): Promise<readonly string[]> {
     const queues = queuesOf({
@@ -107,6 +131,7 @@ export class HeldRequests {
       }
       this.#revokeToken(oldest);
       deleteRequest(this.view, oldest);
+      this.#payloads(oldest)?.delete(OUTCOMES + oldest.id);
       own = own.filter((each) => each !== oldest);
     }
     const requests = [...own, request].map((each) => ({ id: each.id, expiresMs: each.expiresMs }));
@@ -140,14 +165,32 @@ export class HeldRequests {
     }
   }
 
-  /** The wrapping token of a refused or withdrawn call stays, so that its holder learns the reason. */
-  close(request: HeldRequest, end: Omit<RequestEnd, "timeMs">): HeldRequest {
+  /** The wrapping token of a call stays if it has a reason to tell, or the `response` of an applied write. */
+  close(request: HeldRequest, end: Omit<RequestEnd, "timeMs">, response?: Outcome["response"]): HeldRequest {
+    const sent = this.payloadOf(request)?.sent;
+    const isKept = this.keepsOutcomes && (sent ?? response) !== undefined;
+    if (isKept) this.#saveOutcome(request, { expiresMs: request.expiresMs, sent, response });
     const closed = { ...request, end: { ...end, timeMs: this.nowMs } };
     this.save(closed);
     for (const path of queueRowsOf(request)) this.view.delete(path);
     this.#payloads(request)?.delete(PAYLOADS + request.id);
-    if (end.state === "done") this.#revokeToken(request);
+    if (end.state === "done" && !(isKept && response)) this.#revokeToken(request);
     return closed;
+  }
+
+  /** Undefined before the request's end, and while its namespace is sealed, locked or deleted. */
+  outcomeOf(request: HeldRequest): Outcome | undefined {
+    const view = request.end && this.#payloads(request);
+    return view && OUTCOME_ROW.read(view, OUTCOMES + request.id);
+  }
+
+  /** Returns the response of an applied write once, and ends its wrapping token. */
+  takeResponse(request: HeldRequest): Outcome["response"] {
+    const outcome = this.outcomeOf(request);
+    if (outcome?.response === undefined) return undefined;
+    this.#saveOutcome(request, { ...outcome, response: undefined });
+    this.#revokeToken(request);
+    return outcome.response;
   }
 
   /** Undefined after the request's end, and while its namespace is sealed, locked or deleted. */
@@ -262,6 +305,11 @@ export class HeldRequests {
     const hash = fromHex(subject.tokenHash);
     const entry = store.live(this.tx, hash, "write", this.nowMs);
     if (entry !== undefined) revoker.mark(this.tx, hash, entry, "tree");
+  }
+
+  #saveOutcome(request: HeldRequest, outcome: Outcome): void {
+    const view = this.#payloads(request);
+    if (view !== undefined) OUTCOME_ROW.write(view, OUTCOMES + request.id, outcome);
   }
 
   #payloads(request: HeldRequest): BarrierView | undefined {

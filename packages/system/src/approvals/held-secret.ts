@@ -1,10 +1,17 @@
 /** Names a held request about secrets in the words that people use, such as "Copy secret/a to secret/b". */
 import type { Namespace } from "@strongroom/core/common";
-import { fieldsOf, type LogicalRequest, type PathDefinition, type SecretAction } from "@strongroom/logical";
+import type { GatedRequest } from "@strongroom/core/endpoint";
+import {
+  fieldsOf,
+  type JsonNode,
+  type LogicalRequest,
+  type PathDefinition,
+  type SecretAction,
+} from "@strongroom/logical";
 import { orUndefined } from "@strongroom/runtime";
 import { storePathOf } from "../access/secret-names.ts";
 import type { FoundRequest, HeldRequests } from "./held-requests.ts";
-import type { HeldCall, SecretsSubject } from "./request-rows.ts";
+import type { HeldCall, SecretsSubject, SentKeys } from "./request-rows.ts";
 import { bodyOf } from "./shown-parameters.ts";
 
 /** A held call on a KV engine. */
@@ -60,4 +67,16 @@ export function secretCall(
   const to = action?.destination ? ` to ${place.path.slice(requests.home.path.length)}${action.destination}` : "";
   const title = verb ? `${verb} ${name}${to}` : `${name}: ${route.operations[operation]?.summary ?? operation}`;
   return { name, title, route, action };
+}
+
+/** Returns the keys that a put or a patch of the secret `name` gives. Undefined for any other call. */
+export function sentKeys(name: string, { target, asked }: GatedRequest<unknown>): readonly SentKeys[] | undefined {
+  const contents = target.match?.route.comparison?.contents;
+  if (contents === undefined) return undefined;
+  const given = contents === true ? asked.body : asked.body?.get(contents);
+  if (!given?.isObject()) return undefined;
+  const isRemoval = (value: JsonNode): boolean => asked.operation === "patch" && value.isNull();
+  const members = given.members();
+  const written = members.flatMap(({ key, value }) => (isRemoval(value) ? [] : key));
+  return [{ name, written, removed: members.flatMap(({ key, value }) => (isRemoval(value) ? key : [])) }];
 }

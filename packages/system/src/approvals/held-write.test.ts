@@ -2,7 +2,7 @@ import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { requestCommands } from "@strongroom/core/pipeline";
 import type { Operation } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { UNPACED } from "@strongroom/storage";
+import { SUPPORTED_VERSION, UNPACED } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { approvalScene, sendAccessor } from "../testing/scenes/approvals.ts";
@@ -177,9 +177,8 @@ describe("the change of a held write", () => {
     await world.write(`shop/${DB}`, { data: { own: "a" } });
     const id = await hold("update", `shop/${DB}`, { data: { own: "b" } });
     expect(await kindsOf("bob", id)).toEqual({ own: "changed" });
-    await sendAccessor(world, "bob", AUTHORIZE, id);
     await world.write(DB, { data: {} });
-    await sendAccessor(world, "ann", RUN, id);
+    await sendAccessor(world, "bob", AUTHORIZE, id);
     expect(await world.read(`shop/${DB}`)).toMatchObject({ data: { own: "b" } });
   });
 });
@@ -221,9 +220,10 @@ describe("an approved write", () => {
     const readable = `path "${DB}" { capabilities = ["read", "update", "patch"] control_group = { factor "sec" { ${factor} } } }`;
     await world.policy("gate", `${gated()}\n${readable}`);
     const id = await hold(operation, path, body);
-    await sendAccessor(world, "cat", AUTHORIZE, id);
+    const isApplied = path === DB;
+    if (!isApplied) await sendAccessor(world, "cat", AUTHORIZE, id);
     await world.write(other, theirs);
-    await sendAccessor(world, "ann", RUN, id);
+    await (isApplied ? sendAccessor(world, "cat", AUTHORIZE, id) : sendAccessor(world, "ann", RUN, id));
     expect(JSON.stringify(await world.read(path))).toContain("mine");
   });
 
@@ -248,6 +248,7 @@ describe("an approved write", () => {
   it("counts the bytes of both sides as work before it compares them", async () => {
     const text = "x".repeat(20_000);
     await world.write(DB, { data: { text } });
+    await world.lowerVersion();
     const id = await hold("update", DB, { data: { text } });
     await sendAccessor(world, "cat", AUTHORIZE, id);
     const requireUnchanged = GATEKEEPER.requireUnchanged.bind(GATEKEEPER);
@@ -349,6 +350,8 @@ describe("a held write of a secret", () => {
       ["update", "secret/rotate/db", {}, write],
       ["update", "secret/copy/db", { destination: "secret/other" }, write],
     ])("ends, and undoes nothing: %s %s %j", async (operation, path, body, later) => {
+      // Only a write that was held during an upgrade waits for its author.
+      if (when === "after") await world.lowerVersion();
       const id = await hold(operation, path, body);
       if (when === "after") await sendAccessor(world, "cat", AUTHORIZE, id);
       await world.pass(1);
@@ -389,7 +392,10 @@ describe("a held write of a secret", () => {
     await move("prod");
     await world.put("prod/app");
     await world.put("production/app");
-    const [waiting, approved] = [await hold("update", path, body), await hold("update", path, body)];
+    const waiting = await hold("update", path, body);
+    await world.lowerVersion();
+    const approved = await hold("update", path, body);
+    await world.raiseVersion(SUPPORTED_VERSION);
     await move("production");
     expect(await sendAccessor(world, "cat", AUTHORIZE, approved)).toMatchObject({ state: "approved" });
     await move("prod");

@@ -9,23 +9,26 @@ import {
   type SystemContext,
   type SystemPath,
 } from "@strongroom/core/endpoint";
+import type { Identity } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
-import { invalidField, NEEDS_PREPARE, refused } from "@strongroom/logical";
+import { invalidField, type LogicalResponse, NEEDS_PREPARE, refused } from "@strongroom/logical";
 import { accessPath } from "./access.ts";
 import { counted } from "./approval-metrics.ts";
 import { withAwaited } from "./awaited-people.ts";
 import { checkedReason, requireEntity, requireOpen, requireRequest } from "./checks.ts";
 import {
-  approve,
+  isApproverOf,
   rebased,
   requireApprover,
   requireInvolved,
   requireRequester,
   requireRuleOrFolder,
+  storeApproval,
+  withApproval,
 } from "./decisions.ts";
-import { applyIfApproved } from "./held-change.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
+import { applyApproved, isReadyToApply, prepareApproved } from "./last-approval.ts";
 import { obstacleOfMove } from "./moved-secrets.ts";
 import { abandon, webhookPath } from "./notices.ts";
 import { endIfFutile, obstacleOf } from "./obstacle.ts";
@@ -36,7 +39,9 @@ import { secretsEffect } from "./secrets-effect.ts";
 import { shownRequest } from "./shown-request.ts";
 import { approvalsWatchPath } from "./watch.ts";
 
-type Services = RequestServices & Inspector["services"] & Pick<CoreServices, "budgets" | "standing" | "streams">;
+type Services = RequestServices &
+  Inspector["services"] &
+  Pick<CoreServices, "budgets" | "standing" | "streams" | "wrapper">;
 
 const OWN = { access: "authenticated", follows: "token" } as const;
 const ID = { accessor: { type: "string", description: "The ID of the request.", default: "" } } as const;
@@ -99,9 +104,12 @@ export function approvalPaths(services: Services, systems: () => readonly System
       operations: {
         update: {
           summary: "Approve a request.",
+          preparesOnDemand: true,
+          prepare: (context, fields) =>
+            prepareApproved({ ...inspector(context), services }, find(context, fields.get("accessor"))),
           handler: async (context, fields) => {
             const found = find(context, fields.get("accessor"));
-            requireApprover(found, context);
+            const entityId = requireApprover(found, context);
             requireRuleOrFolder(services.policies.aclOf(context.transaction, context.token, "write"), found, context);
             const write = await withHeldWrite(inspector(context), found, (held) => held);
             if (!write && (await failsAsFutile(inspector(context), found))) return { kind: "empty" };
@@ -110,9 +118,18 @@ export function approvalPaths(services: Services, systems: () => readonly System
             if (ended !== undefined) return { kind: "data", data: await shownRequest(inspector(context), ended) };
             // The object cannot be read once the transaction has written.
             const { change, ...shown } = await shownRequest(inspector(context), found);
-            const approved = approve(rebased(found, write, fields.get("change_id")), context);
-            if (approved !== found.request) context.doAfterCommit(counted(services, "approval"));
-            const request = await applyIfApproved({ ...inspector(context), services }, { ...found, request: approved });
+            const approved = {
+              ...found,
+              request: withApproval(rebased(found, write, fields.get("change_id")), context),
+            };
+            const request = isReadyToApply(approved)
+              ? await applyApproved({ ...inspector(context), services }, approved)
+              : storeApproval(found, approved.request, { write, entityId });
+            if (request === "needs-prepare") return NEEDS_PREPARE;
+            if (approved.request !== found.request) {
+              found.requests.noteDecision(entityId, request);
+              context.doAfterCommit(counted(services, "approval"));
+            }
             const current = change ? { ...(change as JsonMembers), outdated: false } : null;
             return { kind: "data", data: { ...shown, ...summaryOf({ ...found, request }), change: current } };
           },
@@ -121,7 +138,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
       synopsis: "Approve a request.",
       description:
         "The client's entity must be in a group that the request names, and must not be the requester. If the object of a " +
-        "write has changed since earlier approvals, they no longer count, and a write of secrets ends. The last approval applies a change whose author has asked for that.",
+        "write has changed since earlier approvals, they no longer count, and a write of secrets ends. The last approval applies a write of secrets.",
     }),
     defineSystemPath({
       ...OWN,
@@ -134,7 +151,9 @@ export function approvalPaths(services: Services, systems: () => readonly System
           handler: (context, fields) => {
             const found = find(context, fields.get("accessor"));
             const reason = checkedReason(fields.get("reason"));
-            const ended = abandon(found, { state: "refused", entityId: requireApprover(found, context), reason });
+            const entityId = requireApprover(found, context);
+            const ended = abandon(found, { state: "refused", entityId, reason });
+            found.requests.noteDecision(entityId, found.request);
             context.doAfterCommit(counted(services, "refusal"));
             return { kind: "data", data: requestBody(ended, systems()) };
           },
@@ -181,13 +200,14 @@ export function approvalPaths(services: Services, systems: () => readonly System
             const isPending = found.requests.stateOf(found.request) === "pending";
             const isJudgedHere = isPending || (await obstacleOfMove(services, found)) !== undefined;
             if (isJudgedHere && (await failsAsFutile(inspector(context), found))) return { kind: "empty" };
-            return runHeld(context, found);
+            return runHeld(services, context, found);
           },
         },
       },
       synopsis: "Run an approved request without its wrapping token.",
       description:
-        "It runs once, with the client's token, which must be of the requester's entity. The response is that of the request.",
+        "It runs once, with the client's token, which must be of the requester's entity. The response is that of the request. " +
+        "A write that its last approval has applied is not made again: its response is returned, once.",
     }),
     listPath(services, systems),
     accessPath(services),
@@ -210,6 +230,11 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
     pattern: "approvals",
     fields: {
       mine: { type: "bool", description: "List the client's own requests, also ended ones.", default: false },
+      decided: {
+        type: "bool",
+        description: "List the last 100 requests that the client has approved or refused, the newest decision first.",
+        default: false,
+      },
       all: { type: "bool", description: "Also list open requests that do not wait for the client.", default: false },
       after: { type: "string", description: "The value of next in the previous page.", default: "" },
       limit: { type: "int", description: `The size of a page, at most ${MAX_PAGE}.`, default: 100 },
@@ -224,14 +249,8 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
           if (limit < 1 || limit > MAX_PAGE) throw invalidField(`limit must be from 1 to ${MAX_PAGE}`);
           const requests = new HeldRequests(services, context, context.namespace);
           const inspector = { services, systems: systems(), context };
-          if (fields.get("mine")) {
-            const own: JsonMembers[] = [];
-            for (const request of requests.ofEntity(entity.id)) {
-              const found = { requests, request };
-              own.push({ ...(await listed(inspector, found)), ...(await prospects(inspector, found)) });
-            }
-            return { kind: "data", data: { requests: own, next: "" } };
-          }
+          if (fields.get("mine")) return await wholeList(inspector, requests, requests.ofEntity(entity.id));
+          if (fields.get("decided")) return await wholeList(inspector, requests, historyOf(requests, identity));
           const queue = await requests.queueOf(identity);
           const waits = (request: HeldRequest, { outdated, state }: JsonMembers): boolean =>
             requests.identityOf(request.requesterId) !== undefined &&
@@ -255,6 +274,27 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
     synopsis: "The requests that wait for the client's approval, or its own.",
     description: "The oldest comes first. It needs no rule of its own.",
   });
+}
+
+/** Answers with a list that is bounded, and so needs no pages. */
+async function wholeList(
+  inspector: Inspector,
+  requests: HeldRequests,
+  all: readonly HeldRequest[],
+): Promise<LogicalResponse> {
+  const bodies: JsonMembers[] = [];
+  for (const request of all) {
+    await inspector.context.pacer.step(STEPS_OF_A_REQUEST);
+    const found = { requests, request };
+    bodies.push({ ...(await listed(inspector, found)), ...(await prospects(inspector, found)) });
+  }
+  return { kind: "data", data: { requests: bodies, next: "" } };
+}
+
+/** A former approver no longer sees the requests of a group. */
+function historyOf(requests: HeldRequests, identity: Identity): readonly HeldRequest[] {
+  const decided = requests.decidedBy(requireEntity(identity).id);
+  return decided.filter((request) => isApproverOf({ requests, request }, identity)).reverse();
 }
 
 /** Adds `outdated` to a write that needs its approvals again. */

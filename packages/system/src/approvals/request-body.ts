@@ -39,7 +39,7 @@ function parametersOf(found: FoundRequest, systems: readonly SystemBackend[]): J
 
 /** Leaves out the parameters. */
 export function summaryOf({ requests, request }: FoundRequest): JsonMembers {
-  const { id, subject, requesterId, reason, end, applied } = request;
+  const { id, subject, requesterId, reason, end, applied, appliedIn, writtenVersion: version } = request;
   const decision = ({ entityId, timeMs }: { readonly entityId: string; readonly timeMs: number }): JsonMembers => {
     const entity = requests.identityOf(entityId)?.entity;
     const names = { entity_name: entity?.name ?? "", alias_names: requests.aliasNamesOf(entity) };
@@ -79,5 +79,7 @@ export function summaryOf({ requests, request }: FoundRequest): JsonMembers {
     ended: end ? { ...decision(end), reason: end.reason } : null,
     ...(subject.kind === "call" && subject.appliesOnApproval && { apply_on_approval: true }),
     ...(applied && { applied }),
+    ...(appliedIn !== undefined && { applied_in: appliedIn }),
+    ...(version !== undefined && { version }),
   };
 }

@@ -25,7 +25,7 @@ export interface HeldCall {
   readonly tokenHash: string;
   /** Set for a request about secrets, and kept after the payload is deleted. Missing before cluster version 12. */
   readonly secrets?: SecretsSubject;
-  /** Set for a change that its last approval applies. */
+  /** Set for a write that its last approval applies. */
   readonly appliesOnApproval?: true;
 }
 
@@ -45,8 +45,28 @@ export type SeenValues = readonly string[] | null;
 export interface HeldChange {
   /** The hashes for each secret, in the order of the change's secrets. */
   readonly seen: readonly SeenValues[];
-  /** Set if the last approval applies it. `token` is the entry of the author's token in base64, which has no ID. */
-  readonly author?: { readonly delegation: Delegation; readonly token: string } | undefined;
+  /** Set if the last approval applies it. */
+  readonly author?: Author | undefined;
+}
+
+/** The client in whose name the last approval writes. */
+export interface Author {
+  readonly delegation: Delegation;
+  /** The entry of the client's token in base64, which has no ID. */
+  readonly token: string;
+}
+
+/** The names of the keys that a request sets or removes in a secret, whatever their stored values are. */
+export interface SentKeys {
+  readonly name: string;
+  readonly written: readonly string[];
+  readonly removed: readonly string[];
+}
+
+/** What stays of a payload when its request ends. */
+export interface Outcome extends Pick<Payload, "expiresMs" | "sent"> {
+  /** The response of an applied write in base64, with the path and the wrapping of its request, until its author fetches it. */
+  readonly response?: (Pick<Payload, "path" | "wrapTtlSeconds"> & { readonly answer: string }) | undefined;
 }
 
 export type AppliedSecret = {
@@ -80,6 +100,10 @@ export interface HeldRequest {
   readonly end?: RequestEnd;
   /** The versions that a change has written. */
   readonly applied?: readonly AppliedSecret[];
+  /** The version that the last approval of any other write has made. */
+  readonly writtenVersion?: number;
+  /** The ID of the last approval as a request, if that has applied a write. The audit and the trash have the write below it. */
+  readonly appliedIn?: string;
 }
 
 interface GivenApproval {
@@ -123,9 +147,12 @@ export interface Payload {
   /** The requester's token, which only the wrapping token decrypts. */
   readonly sealedToken: string;
   readonly change?: HeldChange | undefined;
+  /** Set if the last approval applies a write that is no change. */
+  readonly author?: Author | undefined;
+  readonly sent?: readonly SentKeys[] | undefined;
 }
 
-/** The requests of one entity, oldest first. */
+/** The requests that one entity has made or decided, oldest first. */
 interface OwnRequests {
   readonly requests: readonly Pick<HeldRequest, "id" | "expiresMs">[];
 }
@@ -135,9 +162,12 @@ export const NOTICE_EVENTS = ["requested", "approved", "refused", "withdrawn"] a
 export const REQUESTS = "approval/";
 export const PAYLOADS = "approval-payload/";
 export const REQUESTERS = "approval-requester/";
+export const DECIDERS = "approval-decider/";
+export const OUTCOMES = "approval-outcome/";
 export const NOTICES = "approval-notice/";
 export const REQUEST_ROW: JsonRow<HeldRequest> = new JsonRow("a held request", { version: 1 });
 export const PAYLOAD_ROW: JsonRow<Payload> = new JsonRow("the payload of a held request", { version: 1 });
+export const OUTCOME_ROW: JsonRow<Outcome> = new JsonRow("the outcome of a held request", { version: 1 });
 export const REQUESTER_ROW: JsonRow<OwnRequests> = new JsonRow("the requests of an entity", { version: 1 });
 
 const TIME_DIGITS = 12;
@@ -151,8 +181,9 @@ export const REQUEST_JOBS: readonly JobKind<unknown>[] = [
     },
   },
   expiringRows(PAYLOADS, (_id, row) => PAYLOAD_ROW.decode(row).expiresMs),
-  expiringRows(REQUESTERS, (_id, row) =>
-    Math.max(0, ...REQUESTER_ROW.decode(row).requests.map((one) => one.expiresMs)),
+  expiringRows(OUTCOMES, (_id, row) => OUTCOME_ROW.decode(row).expiresMs),
+  ...[REQUESTERS, DECIDERS].map((folder) =>
+    expiringRows(folder, (_id, row) => Math.max(0, ...REQUESTER_ROW.decode(row).requests.map((one) => one.expiresMs))),
   ),
 ];
 

@@ -14,6 +14,7 @@ import type { FoundRequest } from "./held-requests.ts";
 import { heldSecretCall, secretsSubjectOf } from "./held-secret.ts";
 import { type HeldWrite, scopeOf, type Viewer, withHeldWrite } from "./held-write.ts";
 import { moveNotes } from "./move-notes.ts";
+import type { SentKeys } from "./request-rows.ts";
 import { mayReadSecret, maySeeSecretKeys, readSecret, type SecretPlace, secretAt } from "./secret-place.ts";
 
 /** `brief`: only the first secrets and keys, for a list. `values`: with the values that the client may read, which is audited. */
@@ -23,7 +24,7 @@ type Effect = JsonMembers & { readonly has_values: boolean };
 type Values = ReadonlyMap<string, JsonNode>;
 
 /** A secret of the request, before it is read. */
-interface Item extends Pick<AffectedSecret, "path" | "from" | "along"> {
+interface Item extends Pick<AffectedSecret, "path" | "from" | "along" | "notes"> {
   /** Undefined if it follows from whether the secret exists. */
   readonly kind: AffectedSecret["kind"] | undefined;
   /** Compares the keys with those of the secret, or of its source. Undefined if the request does not name keys. */
@@ -33,7 +34,7 @@ interface Item extends Pick<AffectedSecret, "path" | "from" | "along"> {
 const MALFORMED = ["invalid_field", "invalid_path", "invalid_request"];
 const BRIEF = { secrets: 10, keys: 20 } as const;
 
-/** Returns the member `effect`, or no member unless the request is an open write of secrets. */
+/** Returns the member `effect`, or no member unless the request is a write of secrets. An ended one has the keys that were sent. */
 export async function secretsEffect(
   viewer: Viewer,
   found: FoundRequest,
@@ -41,6 +42,8 @@ export async function secretsEffect(
 ): Promise<{ readonly effect?: Effect }> {
   const subject = secretsSubjectOf(found);
   if (subject === undefined) return {};
+  const sent = found.requests.outcomeOf(found.request)?.sent;
+  if (sent !== undefined) return { effect: { title: subject.title, ...describeSent(sent, detail) } };
   try {
     const described = await withHeldWrite(viewer, found, (write) => describe(viewer, found, write, detail));
     return described ? { effect: { title: subject.title, ...described } } : {};
@@ -58,6 +61,20 @@ export function keyBody({ name, kind, before, after }: Entry, isReader: boolean,
   if (!values || !isReader) return [{ name, kind }];
   const raw = (node: JsonNode) => new RawJson(node.bytes());
   return [{ name, kind, ...(before && { before: raw(before) }), ...(after && { after: raw(after) }) }];
+}
+
+/** Only the requester and the approvers see a request, and both have seen these names. */
+function describeSent(sent: readonly SentKeys[], detail: Detail): Effect {
+  const shown = detail === "brief" ? sent.slice(0, BRIEF.secrets) : sent;
+  const secrets = shown.map(({ name, written, removed }) => {
+    const all = [
+      ...written.map((key) => ({ name: key, kind: "written" })),
+      ...removed.map((key) => ({ name: key, kind: "removed" })),
+    ];
+    const keys = detail === "brief" ? all.slice(0, BRIEF.keys) : all;
+    return { name, kind: "changed", keys, more_keys: all.length - keys.length };
+  });
+  return { secrets, more_secrets: sent.length - shown.length, notes: [], has_values: false };
 }
 
 async function describe(viewer: Viewer, found: FoundRequest, write: HeldWrite, detail: Detail): Promise<Effect> {
@@ -81,6 +98,7 @@ async function describe(viewer: Viewer, found: FoundRequest, write: HeldWrite, d
       continue;
     }
     if (item.along?.length) along.push(`${place.name} arrives with ${item.along.join(", and with ")}.`);
+    if (isApprover) along.push(...(item.notes ?? []));
     const secret = await secretBody({ item, place, source, isReader }, detail);
     hasValues ||= secret.hasValues;
     if (secret.hasValues && detail === "values") viewer.context.recordRead(source.object.target.path, source.namespace);

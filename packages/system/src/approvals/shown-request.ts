@@ -2,7 +2,7 @@
  * A request with what it would change, for one client. A client that may read the object learns which values differ. An approver
  * who may not read it learns names, and never whether a secret equals the stored one. Any other client learns nothing.
  */
-import { mayRead, systemContextOf } from "@strongroom/core/pipeline";
+import { decodeAnswer, mayRead, systemContextOf } from "@strongroom/core/pipeline";
 import type { JsonMembers } from "@strongroom/core/request";
 import { denied, type JsonNode, type JsonValue, publicValue } from "@strongroom/logical";
 import type { Entry } from "./compared-write.ts";
@@ -30,7 +30,7 @@ export async function shownRequest(
   requireInvolved(found, context.identity);
   const isApprover = isApproverOf(found, context.identity);
   const effect = await secretsEffect(inspector, found, values ? "values" : "keys");
-  const body = { ...requestBody(found, systems), ...effect, change: null };
+  const body = { ...requestBody(found, systems), ...effect, ...(!isApprover && warningsOf(found)), change: null };
   const shown = await withHeldWrite(inspector, found, async (write): Promise<JsonMembers> => {
     const { target, comparison, stored, payload } = write;
     const isReader = mayRead(write.object, systems);
@@ -55,6 +55,13 @@ export async function shownRequest(
     return { ...body, request_data: parameters, change };
   });
   return shown ?? body;
+}
+
+/** The warnings of an applied write may name what only its author sees. */
+function warningsOf({ requests, request }: FoundRequest): JsonMembers {
+  const answer = request.applied ? undefined : requests.outcomeOf(request)?.response?.answer;
+  const result = answer === undefined ? undefined : decodeAnswer(Buffer.from(answer, "base64"));
+  return result?.kind === "data" && result.warnings ? { warnings: result.warnings } : {};
 }
 
 function fieldBody(write: HeldWrite, { name, kind, before, after }: Entry, isReader: boolean): JsonMembers[] {

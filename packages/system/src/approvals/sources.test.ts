@@ -45,13 +45,12 @@ describe("an approval", () => {
     ["rotate/stage/db", "rotation/stage/db", {}, { period: "720h", key: "other" }],
   ])("of %s does not outlast a write of %s, but one elsewhere", async (path, changed, body, change) => {
     const id = await hold("secret/data/*", `secret/${path}`, body);
-    await approve(id);
     await cluster.write(`secret/${changed}`, change);
-    await expect(run(id)).rejects.toMatchObject({ subcode: "object_changed" });
+    const ended = { reason: expect.stringContaining("was changed after this request was made") };
+    expect(await approve(id)).toMatchObject({ state: "withdrawn", ended });
     const repeated = await hold("secret/data/*", `secret/${path}`, body);
-    await approve(repeated);
     await cluster.put("stage-two/db");
-    await run(repeated);
+    expect(await approve(repeated)).toMatchObject({ state: "done" });
   });
 
   it("of a root rotation does not outlast a change of the connection", async () => {

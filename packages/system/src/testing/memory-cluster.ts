@@ -8,7 +8,13 @@ import { type Cancel, present } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { cubbyholeFactory, kvFactory } from "@strongroom/secrets";
-import { raiseClusterVersion, runTransaction } from "@strongroom/storage";
+import {
+  CLUSTER_VERSION_KEY,
+  encodeClusterVersion,
+  PREVIOUS_RELEASE,
+  raiseClusterVersion,
+  runTransaction,
+} from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 import { StreamClient } from "./stream-client.ts";
@@ -125,6 +131,13 @@ export class MemoryCluster {
   async raiseVersion(clusterVersion: number): Promise<void> {
     const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
     await runTransaction(this.store, (tx) => raiseClusterVersion(tx, clusterVersion), wait);
+  }
+
+  /** Makes the cluster behave as it does while a member of the previous release is left. */
+  async lowerVersion(): Promise<void> {
+    const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+    const row = encodeClusterVersion(PREVIOUS_RELEASE.clusterVersion);
+    await runTransaction(this.store, (tx) => tx.put(CLUSTER_VERSION_KEY, 0, row), wait);
   }
 
   async close(): Promise<void> {

@@ -26,6 +26,7 @@ export function trashPurgePath(services: Services, systems: () => readonly Syste
     effect: "deletion",
     withoutTrash: "It empties the trash.",
     mountedPath: "path",
+    appliesOnApproval: "secrets",
     names: { path: withoutTrailingSlash },
     fields: { path: DELETED_PATH, id: ENTRY_ID },
     source: (tx, fields) => candidateIds({ services, systems: systems(), tx }, fields.get("path"), fields.get("id")),

@@ -68,6 +68,7 @@ export function trashRestorePath(services: Services, systems: () => readonly Sys
     access: "policy",
     needsNoRule: true,
     mountedPath: "path",
+    appliesOnApproval: "secrets",
     names: { path: withoutTrailingSlash },
     fields: FIELDS,
     effect: {

@@ -255,13 +255,18 @@ describe("a client", () => {
     await remove(DB);
     const held = await world.call("update", `sys/trash/${step}/${DB}`, { token: ann.token, wrapTtlSeconds: 600 });
     const body = { accessor: held.kind === "data" && held.wrap?.accessor };
-    const approve = () => world.write("sys/control-group/authorize", body, { token: bob.token });
-    const run = () => world.code("update", "sys/approvals/run", { body, token: ann.token });
-    await approve();
+    const seen = async () =>
+      (await world.write<{ change: { id: string } }>("sys/control-group/request", body, { token: bob.token })).change
+        .id;
+    const approve = (change_id: string) =>
+      world.code("update", "sys/control-group/authorize", { body: { ...body, change_id }, token: bob.token });
+    const before = await seen();
     await world.put("db", { password: "unseen" });
     await remove(DB);
-    expect([await run(), await paths()]).toEqual([expect.stringContaining("changed since the approval"), [DB, DB]]);
-    await approve();
-    expect([await run(), await paths()]).toEqual(["ok", [DB]]);
+    expect([await approve(before), await paths()]).toEqual([
+      expect.stringContaining("changed since you saw"),
+      [DB, DB],
+    ]);
+    expect([await approve(await seen()), await paths()]).toEqual(["ok", [DB]]);
   });
 });

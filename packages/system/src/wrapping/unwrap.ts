@@ -21,7 +21,7 @@ export function unwrapPath(services: RequestServices & Pick<CoreServices, "wrapp
           const token = presentedToken(context, fields.get("token"));
           const found = wrapper.find(context.transaction, token, context.nowMs);
           const held = HeldRequests.find(services, context, found.namespace, found.entry.accessor);
-          if (held !== undefined) return runHeld(context, held, token);
+          if (held !== undefined) return runHeld(services, context, held, token);
           context.recordRead(found.creationPath, found.namespace);
           context.recordEnd?.({ kind: "token", name: found.entry.accessor });
           return { kind: "data", data: new RawJson(wrapper.unwrap(context.transaction, found)) };
@@ -31,6 +31,6 @@ export function unwrapPath(services: RequestServices & Pick<CoreServices, "wrapp
     synopsis: "Unwrap a response; possible only once, on any node.",
     description:
       "Returns the response as it would have been without wrapping. If the token is already used, someone else may have read it. " +
-      "The token of a request that a gate holds runs that request, once it is approved.",
+      "The token of a request that a gate holds runs that request once it is approved, or returns the response of a write that its approval has applied.",
   });
 }

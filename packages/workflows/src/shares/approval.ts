@@ -102,7 +102,7 @@ function stuckEditors(shares: readonly Share[], path: string, approvers: readonl
   const editors = shares.filter(({ role, to }) => role === "editor" || (role === "proposer" && to.kind === "person"));
   return editors.flatMap(({ to }) => {
     if (to.kind === "application")
-      return `The application ${to.name} cannot ask for approval, so it can no longer write in ${path}.`;
+      return `The writes of the application ${to.name} in ${path} now wait for approval, and need a login: a plain token cannot ask.`;
     const isAlone = to.kind === "person" && approvers.every(({ id }) => id === to.id);
     return isAlone ? `Nobody approves their own changes, so ${to.label ?? to.name} needs a second approver.` : [];
   });

@@ -64,7 +64,7 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
   }),
 ];
 
-/** Cat approves a request, and its author runs it unless the approval has applied it. */
+/** Cat approves a request, which applies it. Every other author then runs it as a client of 0.7.0 would, which must change nothing. */
 export async function approve(team: Team, index: number): Promise<Outcome> {
   const { server, ledger, requests } = team;
   const request = pick(requests, index);
@@ -75,15 +75,18 @@ export async function approve(team: Team, index: number): Promise<Outcome> {
   team.tell(`cat: approvals approve ${number}`);
   const approval = await server.send("cat", "update", "sys/control-group/authorize", { body });
   const state = approval.data["state"];
-  if (state !== "approved" && state !== "done")
-    return team.conclude("refused", approval.result ? JSON.stringify(approval.data["ended"]) : approval.text);
-  if (state === "approved") {
+  if (state === "approved") throw new Violation(`request ${number} is approved, and waits for its author`);
+  if (state !== "done") {
+    const reason = approval.result ? JSON.stringify(approval.data["ended"]) : approval.text;
+    if (reason.includes("permission denied") && hasMoved && names.every((name) => ledger.mayEdit(who, name)))
+      throw new Violation(`request ${number} was approved after a move, and cannot run: ${reason}`);
+    return team.conclude("refused", reason);
+  }
+  if (ledger.leavers.has(who)) throw new Violation(`request ${number} was applied after ${who} had left`);
+  if (number % 2 === 0) {
     team.tell(`${who}: approvals run ${number}`);
-    const { result, code, text } = await server.send(who, "update", "sys/approvals/run", { body });
-    if (code === "permission_denied" && hasMoved && names.every((name) => ledger.mayEdit(who, name)))
-      throw new Violation(`request ${number} was approved after a move, and cannot run: ${text}`);
-    if (result === undefined || result.kind === "not-found" || (result.kind === "data" && result.status === 404))
-      return team.conclude("refused", text);
+    const { result, text } = await server.send(who, "update", "sys/approvals/run", { body });
+    if (result === undefined) throw new Violation(`request ${number} was applied, and has no response: ${text}`);
   }
   team.enterApproved(request);
   return "done";

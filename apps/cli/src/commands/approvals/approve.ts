@@ -11,7 +11,7 @@ import { detailsOf, subjectOf } from "./request-text.ts";
 
 export const approvalsApprove: Command = defineApiCommand({
   usage: "[options] ID",
-  description: `Prints what a request changes, and approves exactly that. At a terminal it asks before it approves a write of secrets. If the author of a change has asked for it, the last approval applies the change.
+  description: `Prints what a request changes, and approves exactly that. At a terminal it asks before it approves a write of secrets. The last approval applies such a write.
 
 Your entity must be in a group that the request names, and your token needs update on sys/control-group/authorize. The approver of a protected folder has both.
 

@@ -28,7 +28,7 @@ export function effectText({ secrets, notes, has_values: hasValues }: SecretsEff
     ),
     ...notes.map((note) => `${withoutControls(note)}\n`),
     keys.some(({ kind }) => kind === "written")
-      ? "written: gets a value, which is not compared with the old one, because you may not read the secret.\n"
+      ? "written: gets a value, which is not compared with the old one.\n"
       : "",
     hasValues && !showsValues && keys.length > 0
       ? "approvals show -values prints the values, and is audited as a read.\n"

@@ -22,6 +22,7 @@ export function detailsOf(held: HeldRequest): string {
   const cells = rowOf(held).slice(0, hasKeys ? -1 : undefined);
   const more = [
     ["Approved by", held.authorizations.map(nameOf).join(", ")],
+    ["Warnings", held.warnings?.join(" ") ?? ""],
     ["Needs", held.needs],
     ["Waits for", held.waits_for ?? ""],
     ["Applied by", held.apply_on_approval && ended === null ? "the last approval" : ""],
@@ -36,8 +37,8 @@ export function detailsOf(held: HeldRequest): string {
   );
 }
 
-function stateOf({ state, outdated, change, applied }: HeldRequest): string {
-  if (applied !== undefined) return "applied";
+function stateOf({ state, outdated, change, applied, apply_on_approval: applies }: HeldRequest): string {
+  if (applied !== undefined || (applies && state === "done")) return "applied";
   return (outdated ?? change?.outdated) ? "needs new approvals" : state;
 }
 
@@ -58,7 +59,8 @@ export function subjectOf({
     : `join ${group.name} for ${formatDuration(Number(data?.["ttl"]))}`;
 }
 
-function summaryOf({ group, secret, effect, applied, request_data: data }: HeldRequest): string {
+function summaryOf({ group, secret, effect, applied, version, request_data: data }: HeldRequest): string {
+  if (version !== undefined) return `${secret?.name} version ${version}`;
   if (applied !== undefined) return applied.map(appliedText).join("; ");
   if (effect?.secrets.some(({ keys }) => keys !== null)) return effectLine(effect, secret?.name ?? "");
   if (secret?.keys?.length) return `keys: ${secret.keys.join(", ")}`;

@@ -8,6 +8,8 @@ export const approvalsRun: Command = defineApiCommand({
   usage: "[options] ID",
   description: `Runs one of your requests once it is approved, with your current token, and prints its response. This works once.
 
+A write of secrets needs no such step, because its last approval applies it. The command then only prints the response.
+
   strongroom approvals run -wait ID`,
   flags: {
     ...FORMAT_FLAG,

@@ -21,7 +21,6 @@ import { chosenByFlags, decide, unseenText } from "./promotion-choice.ts";
 import { changeOf, type Plan, readPlan, requireSameSources } from "./promotion-plan.ts";
 
 /** The exit code of a change that waits for approval. */
-const HELD = 3;
 
 type Outcome =
   | { readonly state: "planned" | "unchanged" }
@@ -78,7 +77,7 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
 
     const report = async (outcome: Outcome, summary: string): Promise<number> => {
       await print(context, format, { body: { ...planBody(plan, chosen), ...outcome }, table: () => summary });
-      return outcome.state === "held" ? HELD : EXIT.ok;
+      return outcome.state === "held" ? EXIT.held : EXIT.ok;
     };
     if (flags.plan) return report({ state: "planned" }, "");
     if (chosen.length === 0)

@@ -49,12 +49,7 @@ function AskDialog({ call, onClose }: { readonly call: Call; readonly onClose: (
   return (
     <Dialog title="Ask for approval" onClose={onClose}>
       <Form onSubmit={asking.mutate}>
-        <p>
-          The approvers see your name, your reason and what you ask for.{" "}
-          {call.body && "apply_on_approval" in call.body
-            ? "The last approval applies the change. Your start page shows the result."
-            : "Once they agree, open the request on your start page to finish it."}
-        </p>
+        <p>The approvers see your name, your reason and what you ask for. Your start page shows their decision.</p>
         <TextField label="Reason" required maxLength={REASON_LENGTH} value={reason} onChange={setReason} />
         {asking.error && <Notice tone="bad">{asking.error.message}</Notice>}
         <div className="row end">

@@ -2,7 +2,7 @@
 import type { Change, ChangeEntry, SecretsEffect } from "@strongroom/workflows/responses";
 import { Eye } from "lucide-react";
 import type { ReactNode } from "react";
-import type { HeldRequest } from "../../api/approvals.ts";
+import { type HeldRequest, isOpen } from "../../api/approvals.ts";
 import { type Json, textOf } from "../../api/json.ts";
 import { useAction, useLoad } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
@@ -39,7 +39,7 @@ export function ChangeCard({ request }: { readonly request: HeldRequest }): Reac
     </Button>
   );
   return (
-    <Card title="What changes" actions={button}>
+    <Card title={isOpen(request) ? "What changes" : "What was asked"} actions={button}>
       {summary && <p>{summary}</p>}
       {effect && <EffectList effect={effect} />}
       {entries.length > 0 && <Entries entries={entries} masked={change?.has_values === true} />}

@@ -31,9 +31,7 @@ export function EffectList({ effect }: { readonly effect: Effect }): ReactNode {
         </div>
       )}
       {secrets.some(({ keys }) => keys?.some(({ kind }) => kind === "written")) && (
-        <p className="muted small">
-          You may not read a secret with a “written” key, so its value may be the same as before.
-        </p>
+        <p className="muted small">A “written” key gets a value, which may be the same as before.</p>
       )}
     </>
   );

@@ -5,7 +5,7 @@ import { isOpen, useHeldRequests, useWaitingPages } from "../../api/approvals.ts
 import { Command } from "../../components/copy.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { ListSearch, ShowMore } from "../../components/paging.tsx";
-import { Empty, Loaded } from "../../components/states.tsx";
+import { Empty, Failure, Loaded } from "../../components/states.tsx";
 import { useSession } from "../../session/store.ts";
 import type { SectionProps } from "../section-props.ts";
 import { Memberships } from "./memberships.tsx";
@@ -59,8 +59,19 @@ function Overview(): ReactNode {
           }
         </Loaded>
       </Card>
+      <Decisions />
       <Memberships />
       <Command words={["approvals", "list"]} />
     </Page>
+  );
+}
+
+function Decisions(): ReactNode {
+  const { data, error } = useHeldRequests("decided");
+  if (!data?.requests.length) return <Failure error={error} />;
+  return (
+    <Card flush title="Your recent decisions">
+      <RequestList label="Your recent decisions" requests={data.requests} />
+    </Card>
   );
 }

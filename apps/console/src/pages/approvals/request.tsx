@@ -1,5 +1,5 @@
 /** One request: what it does, who has decided, and the steps that the user can take. */
-import type { Decision } from "@strongroom/workflows/responses";
+import type { AppliedSecret, Decision } from "@strongroom/workflows/responses";
 import { Check, Play, X } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
@@ -70,6 +70,7 @@ export function RequestPage({ id }: { readonly id: string }): ReactNode {
     <Page title={data ? subjectOf(data) : "Request"} crumbs={CRUMBS}>
       {run.isSuccess &&
         !data?.applied &&
+        !data?.apply_on_approval &&
         (data?.secret && !isRead && !Object(run.data).wrap_info ? (
           <Saved name={data.secret.name} response={run.data} />
         ) : (
@@ -125,23 +126,26 @@ function Saved({ name, response }: { readonly name: string; readonly response: J
 }
 
 /** What has become of a change, for its author and its approvers alike. */
-function Outcome({ request: { applied, apply_on_approval: applies, ended } }: { request: HeldRequest }): ReactNode {
+function Outcome({ request }: { readonly request: HeldRequest }): ReactNode {
+  const { apply_on_approval: applies, ended, secret, state, version, warnings: own } = request;
   const query = queryString({ namespace: useSession()?.namespace });
   if (applies && ended?.entity_id === "") {
     return <Notice tone="bad">Nothing was changed, because {ended.reason}.</Notice>;
   }
-  if (!applied) return null;
+  if (!request.applied && !(applies && state === "done")) return null;
+  const applied = request.applied ?? (secret && version !== undefined ? [{ name: secret.name, version }] : []);
   return (
     <Notice tone="good">
       <p>The change was applied.</p>
-      {applied.map(({ name, version, warnings = [] }) => (
+      {applied.map(({ name, version: number, warnings = [] }: Omit<AppliedSecret, "path">) => (
         <p key={name}>
           <Link href={`/secrets/${encodePath(name)}${query}`}>
             <Visible text={name} />
           </Link>{" "}
-          <span className="nowrap">was saved as version {version}.</span> {warnings.join(" ")}
+          <span className="nowrap">was saved as version {number}.</span> {warnings.join(" ")}
         </p>
       ))}
+      {own && <p>{own.join(" ")}</p>}
     </Notice>
   );
 }
@@ -149,7 +153,7 @@ function Outcome({ request: { applied, apply_on_approval: applies, ended } }: { 
 function Details({ request }: { readonly request: HeldRequest }): ReactNode {
   const { group, request_data: data, authorizations, ended, state } = request;
   const keys = request.secret?.keys;
-  const isDescribed = request.apply_on_approval === true || request.effect?.secrets.some((each) => each.keys !== null);
+  const isDescribed = request.effect?.secrets.some((each) => each.keys !== null);
   const parameters = group || keys || isDescribed ? [] : Object.entries(data ?? {});
   return (
     <Card title="Request" actions={<StateBadge request={request} />}>

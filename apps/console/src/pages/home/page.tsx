@@ -1,7 +1,7 @@
 /** The start page. All that it offers follows from the token's own rules. */
 import { Archive, FileKey, Folder, KeySquare, Layers, Network, WandSparkles } from "lucide-react";
 import type { ReactNode } from "react";
-import { endedByApproval, type HeldRequest, isOpen, useHeldRequests } from "../../api/approvals.ts";
+import { type HeldRequest, isOpen, resultsOf, useHeldRequests } from "../../api/approvals.ts";
 import { reservationOf, stateOf, useConditions } from "../../api/conditions.ts";
 import { useNamespace } from "../../api/location.ts";
 import { type Mount, useMounts } from "../../api/node.ts";
@@ -48,7 +48,7 @@ export default function HomePage(): ReactNode {
           )}
           <Requests title="Waiting for your approval" requests={waiting.data?.requests} />
           <Requests title="Your open requests" requests={own.data?.requests.filter(isOpen)} />
-          <Requests title="Results of your changes" requests={own.data?.requests.filter(endedByApproval)} />
+          <Requests title="Results of your changes" requests={own.data && resultsOf(own.data.requests)} />
           {(sections.includes("cluster") || sections.includes("setup")) && (
             <div className="columns">
               {sections.includes("cluster") && <ClusterTile />}

@@ -40,7 +40,7 @@ export async function sendChange(
   return bodyOf(await world.callAs(person, "update", "sys/change", { body: { secrets }, ...options }));
 }
 
-/** Sends a change that a gate holds, and returns its wrapping token. By default, the last approval applies it. */
+/** Sends a change that a gate holds, and returns its wrapping token. `applies` is its `apply_on_approval`. */
 export async function holdChange(
   world: MemoryCluster,
   secrets: readonly Edit[],
