@@ -178,6 +178,7 @@ function rotatePath(world: OutsideWorld, kind: "rotation" | "root-rotation"): Pa
     fields: {},
     operations: { update: { summary: "Rotate now.", handler: () => ({ kind: "effect", run }) } },
     synopsis: "A rotation at a client's request.",
+    description: "It reaches the external system.",
   });
 }
 
