@@ -4,7 +4,7 @@ import { endpoint, holdsSecrets, type KvPath, kvPath, MOUNT_FLAG, nameOf } from 
 import { readSecrets } from "../../http/kv-secret.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
-import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { FIELD_FLAG, FORMAT_FLAG, type Format, formatFrom } from "../../output/format.ts";
 import { secretNotFound } from "../../output/not-found.ts";
 import { display, keyValueTable, print, printKeys } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
@@ -12,6 +12,17 @@ import { withoutControls } from "../../output/stream-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 type Lines = (variables: ReadonlyMap<string, string>) => string;
+
+interface Output {
+  readonly flags: {
+    readonly version: number | undefined;
+    readonly field: string | undefined;
+    readonly prefix: string | undefined;
+    readonly "allow-variable": readonly string[];
+  };
+  readonly format: Format;
+  readonly lines: Lines | undefined;
+}
 
 /** Formats that print the data as variables. */
 const LINES: ReadonlyMap<string, Lines> = new Map<string, Lines>([
@@ -72,34 +83,50 @@ export const kvGet: Command = defineApiCommand({
       const folder = { ...target, name: target.name.replace(/(?<=[^/])$/, "/") };
       return printLines(context, lines, folderVariables(await readSecrets(api, folder), flags), flags);
     }
-    const path = endpoint(target, "data");
-    if (!target.versioned) {
-      if (flags.version !== undefined)
-        throw new LocalError(`The secrets of ${target.mount} are not versioned, so -version does not apply.`);
-      const plain = await api.call({ method: "GET", path }, [404]);
-      if (plain.status === 404) throw await secretNotFound(api, target, plain);
-      const body = plain.json ?? {};
-      if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
-      if (lines !== undefined) return printLines(context, lines, variablesOf(body.data ?? {}, flags), flags);
-      const table = () => dataText(body.data ?? {});
-      return print(context, format, { body, table }, flags.field);
-    }
-    const query = flags.version === undefined ? {} : { version: String(flags.version) };
-    const response = await api.call({ method: "GET", path, query }, [404]);
-    const body = response.json ?? {};
-    if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
-    const data = body.data?.["data"] as Record<string, unknown> | null | undefined;
-    const metadata = body.data?.["metadata"] as Record<string, unknown> | undefined;
-    if (response.status === 404 && metadata === undefined) throw await secretNotFound(api, target, response);
-    if (data == null && (flags.field !== undefined || lines !== undefined))
-      throw new RemoteError(`No data found at ${nameOf(target)}`, 404);
-    if (lines !== undefined) return printLines(context, lines, variablesOf(data ?? {}, flags), flags);
-    // The response for a deleted version contains its metadata.
-    const table = () =>
-      `== Secret Path ==\n${nameOf(target)}\n\n====== Metadata ======\n${keyValueTable(metadata ?? {})}${data == null ? "" : `\n${dataText(data)}`}`;
-    return print(context, format, { body, fields: data ?? {}, table }, flags.field);
+    return (target.versioned ? printVersioned : printPlain)(context, api, target, { flags, format, lines });
   },
 });
+
+async function printPlain(
+  context: Context,
+  api: ServerApi,
+  target: KvPath,
+  { flags, format, lines }: Output,
+): Promise<number> {
+  const path = endpoint(target, "data");
+  if (flags.version !== undefined)
+    throw new LocalError(`The secrets of ${target.mount} are not versioned, so -version does not apply.`);
+  const plain = await api.call({ method: "GET", path }, [404]);
+  if (plain.status === 404) throw await secretNotFound(api, target, plain);
+  const body = plain.json ?? {};
+  if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
+  if (lines !== undefined) return printLines(context, lines, variablesOf(body.data ?? {}, flags), flags);
+  const table = () => dataText(body.data ?? {});
+  return print(context, format, { body, table }, flags.field);
+}
+
+async function printVersioned(
+  context: Context,
+  api: ServerApi,
+  target: KvPath,
+  { flags, format, lines }: Output,
+): Promise<number> {
+  const path = endpoint(target, "data");
+  const query = flags.version === undefined ? {} : { version: String(flags.version) };
+  const response = await api.call({ method: "GET", path, query }, [404]);
+  const body = response.json ?? {};
+  if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
+  const data = body.data?.["data"] as Record<string, unknown> | null | undefined;
+  const metadata = body.data?.["metadata"] as Record<string, unknown> | undefined;
+  if (response.status === 404 && metadata === undefined) throw await secretNotFound(api, target, response);
+  if (data == null && (flags.field !== undefined || lines !== undefined))
+    throw new RemoteError(`No data found at ${nameOf(target)}`, 404);
+  if (lines !== undefined) return printLines(context, lines, variablesOf(data ?? {}, flags), flags);
+  // The response for a deleted version contains its metadata.
+  const table = () =>
+    `== Secret Path ==\n${nameOf(target)}\n\n====== Metadata ======\n${keyValueTable(metadata ?? {})}${data == null ? "" : `\n${dataText(data)}`}`;
+  return print(context, format, { body, fields: data ?? {}, table }, flags.field);
+}
 
 /** Reads no value, so the client does not count as one that knows them. */
 async function readKeys(api: ServerApi, target: KvPath, version: number | undefined): Promise<readonly string[]> {
