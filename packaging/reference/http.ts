@@ -25,7 +25,11 @@ const SUDO = "It also needs the capability `sudo`.";
 /** The pages of `sys/`, and the beginnings of their paths. The first match counts. */
 const SYSTEM_TOPICS: readonly (readonly [file: string, title: string, paths: RegExp])[] = [
   ["mounts", "Mounts", /^(?:mounts|auth|remount|plugins|internal\/ui\/mounts|locked-users|key-search)/],
-  ["policies", "Policies and shares", /^(?:polic|shares|former-shares|capabilities|internal\/ui\/resultant-acl)/],
+  [
+    "policies",
+    "Policies and shares",
+    /^(?:polic|shares|protections|former-shares|capabilities|internal\/ui\/resultant-acl)/,
+  ],
   ["leases", "Leases and wrapped responses", /^(?:leases|renew|revoke|wrapping)/],
   ["access", "Approvals, offboarding and quotas", /^(?:approval|control-group|access|offboard|standing|quotas|mfa)/],
   ["namespaces", "Namespaces", /^(?:namespaces|internal\/ui\/namespaces)/],

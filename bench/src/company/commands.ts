@@ -41,7 +41,7 @@ export function commandsOf(round: number): readonly TimedCommand[] {
     command("administrator", "group list", TEAM),
     command("administrator", "group remove", TEAM, GUEST),
     command("administrator", "kv protect", FOLDER, COLLEAGUE),
-    command("administrator", "kv unprotect", FOLDER),
+    command("administrator", "kv unprotect", "-emergency=measured", FOLDER),
     command("administrator", "kv move", moved(round), moved(round + 1)),
     command("administrator", "policy read", TEAM),
     command("administrator", "policy who-can", "read", SECRET),

@@ -290,6 +290,8 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
     hidden_mount: "`sys/internal/ui/mounts` finds no mount that the token may use.",
     invalid_token: "The token is unknown, has ended or is not valid here. A new login may help.",
     no_approver: "A proposer has asked for a write in a folder that has no approver.",
+    protected_folder:
+      "A protection holds the write, and the token can neither ask for approval nor pass it in an emergency.",
     request_held: "The write has not run, and waits for approval. `wrap_info.accessor` has its ID.",
   },
   unsupported_path: {

@@ -139,6 +139,7 @@ export { httpsFor, skippedVerification, unusedCa } from "./open-connection.ts";
 export { isOpen, type Match, type Mend, type OpenSetting, objectPaths } from "./open-setting.ts";
 export { OPERATIONS, type Operation } from "./operation.ts";
 export type {
+  Change,
   DeclaredEffect,
   EffectClass,
   ObjectKind,

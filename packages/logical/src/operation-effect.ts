@@ -89,6 +89,16 @@ export interface Touch {
   readonly standing?: boolean;
 }
 
+/** Secrets that a request changes. The protections of their folders hold it. */
+export interface Change {
+  /** A secret with its mount, from the request's namespace. With a slash at the end: a folder, a mount or a namespace. */
+  readonly name: string;
+  /** `own`: the request only weakens the protection of this folder. `all`: it also ends the protections in the folder. */
+  readonly ends?: "own" | "all" | undefined;
+  /** The handler requires the right to send one of these, whose rules then stand for the change. By default the request's do. */
+  readonly by?: readonly Touch[] | undefined;
+}
+
 export interface TouchContext {
   readonly storage: RowReader;
   readonly mount: MountInfo;
@@ -96,12 +106,14 @@ export interface TouchContext {
   readonly mountWith: (uuid: string) => MountInfo | undefined;
 }
 
-/** The functions run only for a token with gates, and before the handler has checked the fields. */
+/** The functions run before the handler has checked the fields: `changes` for each write, the others only if there are gates. */
 export interface OperationEffect<S extends FieldSchemas = FieldSchemas, Context = TouchContext> extends StaticEffect {
   /** Returns all names of the request's objects, if the captures are not the only ones. */
   names?(context: Context, fields: Fields<S>): readonly ObjectName[];
   /** Returns what else the request does. It meets the gates of these requests too. */
   touches?(context: Context, fields: Fields<S>, operation: Operation): readonly Touch[];
+  /** Returns the secrets that a write changes. By default those of a KV engine change their capture `path`, or else the whole mount. */
+  changes?(context: Context, fields: Fields<S>, operation: Operation): readonly Change[];
   /** The handler asks the policies about what it touches. It implies `rehearses`. */
   readonly asksPolicies?: true;
   /**

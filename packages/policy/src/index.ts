@@ -2,7 +2,7 @@
  * Policies: the language (HCL and JSON), the evaluator, and its explanations. A library without storage or requests:
  * `parsePolicy` turns a text into a policy, and `compileAcl` turns policies and an identity into an ACL, which decides.
  */
-export { CompiledAcl, compileAcl, NEEDED, ROOT_POLICY } from "./acl.ts";
+export { allGrant, CompiledAcl, compileAcl, NEEDED, ROOT_POLICY } from "./acl.ts";
 export { type AclChange, aclChanges } from "./acl-changes.ts";
 export {
   BUILT_IN_POLICIES,

@@ -21,6 +21,7 @@ export const VERSION_OF = {
   pathPatterns: 13,
   promotions: 13,
   proposers: 13,
+  protections: 13,
   testCopy: 13,
   timelines: 13,
   trash: 13,

@@ -1,6 +1,7 @@
 /** The endpoints of `sys/`, `auth/token/` and `identity/`. `Core.open` takes them. */
 
 import type { Endpoints } from "@strongroom/core/endpoint";
+import { EMERGENCY_JOBS } from "./approvals/emergencies.ts";
 import { GATEKEEPER } from "./approvals/gatekeeper.ts";
 import { noticeJobs, WEBHOOK_STANDING } from "./approvals/notices.ts";
 import { REQUEST_JOBS } from "./approvals/request-rows.ts";
@@ -22,6 +23,7 @@ export const ENDPOINTS: Endpoints = {
   identityJobs: (services, systems) => [
     ROLLOUT_JOBS,
     ...REQUEST_JOBS,
+    EMERGENCY_JOBS,
     noticeJobs(services),
     membershipJobs(services),
     policyEndJobs(services, (tx, name) => removeApplicationRoles({ services: services(), tx }, name)),

@@ -128,6 +128,7 @@ import { sealStatusPath } from "./seal/seal-status.ts";
 import { setupStatusPath } from "./seal/setup-status.ts";
 import { startRootTokenPath } from "./seal/start-root-token.ts";
 import { unsealPath } from "./seal/unseal.ts";
+import { protectionsPath } from "./shares/protections.ts";
 import { sharesPath } from "./shares/shares.ts";
 import { auditTailPath } from "./streams/audit-tail.ts";
 import { eventsSubscribePath } from "./streams/events-subscribe.ts";
@@ -285,6 +286,7 @@ const NAMESPACE_PATHS = [
   rewrapPath,
   rolloutPaths,
   sharesPath,
+  protectionsPath,
   formerSharesPath,
   standingPaths,
   unlockUserPath,

@@ -14,15 +14,10 @@ const approver: Drill = {
       for (const route of ["users", "login"])
         await site.write(`auth/approvers/${route}/${name}`, { password: "the password of a drill" });
     await site.write("sys/shares/secret/shop/approver:bob");
-    for (const [leaver, command] of [
-      ["bob", "kv protect"],
-      ["cy", "kv unprotect"],
-    ] as const) {
-      await site.write(`sys/offboard/approvers-${leaver}`);
-      const remedy = await onCall.paged("approver_missing");
-      await remedy.run(command, { values: { APPROVER: "cy" } });
-      await remedy.cleared();
-    }
+    await site.write("sys/offboard/approvers-bob");
+    const remedy = await onCall.paged("approver_missing");
+    await remedy.run("kv protect", { values: { APPROVER: "cy", REASON: "left" } });
+    await remedy.cleared();
   },
 };
 

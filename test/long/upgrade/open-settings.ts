@@ -21,8 +21,8 @@ export async function storeOpenSettings(root: Writer, clusterVersion: number): P
   const provider = await startProvider();
   root.liveChecks.push({ verify: async () => {}, close: async () => provider[Symbol.dispose]() });
   await root.call(`sys/namespaces/${NAMESPACE.slice(0, -1)}`, {});
-  // The command that narrows a backup schedule tries its store, and the provider is none.
-  const cases = openCases(provider).filter(({ path }) => !path.startsWith("sys/storage/"));
+  // The command that narrows a backup schedule tries its store, and the provider is none. Only the upgrade opens a protection.
+  const cases = openCases(provider).filter(({ path }) => !/^sys\/(?:storage|protections)\//.test(path));
   const write = async (path: string, body: Body) => (await root.call(NAMESPACE + path, body)).data as Body | undefined;
   await storeCases(write, cases, { opens: clusterVersion > LAST_WITH_WIDE_DEFAULTS });
   root.liveChecks.push({ verify: await rightfulClients(new Writer(root.cluster, NAMESPACE), provider) });

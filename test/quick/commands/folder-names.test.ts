@@ -51,15 +51,20 @@ describe("a command for folders", () => {
       Add bob as approver of secret/shop/db/
       Success! secret/shop/db/ requires approval for changes.
       Changes in secret/shop/db/ need the approval of bob.
-      These can still write without it:
-        token root, through policy root"
+      Nobody writes directly in secret/shop/db/."
     `);
   });
 
   it("warns of an empty folder, and of a secret that has a folder's name", async () => {
     const { site } = await open();
     await site.put("shop/prod", { password: "first" });
-    for (const line of ["share @ ann viewer", "share @", "protect @ ann", "unprotect @", "unshare @ ann"]) {
+    for (const line of [
+      "share @ ann viewer",
+      "share @",
+      "protect @ ann",
+      "unprotect -emergency=now @",
+      "unshare @ ann",
+    ]) {
       const run = async (name: string) => await site.run(`kv ${line.replace("@", `secret/shop/${name}`)}`);
       expect([await run("prd"), await run("prod")], line).toMatchObject([
         { code: 0, err: "WARNING! The folder secret/shop/prd/ has no secrets yet.\n" },
@@ -74,7 +79,11 @@ describe("a command for folders", () => {
   it("lists and ends what was stored under a secret's name earlier", async () => {
     const { site, shares } = await open();
     for (const share of ["viewer:ann", "approver:bob"]) await site.write(`sys/shares/secret/shop/db/${share}`);
-    for (const line of ["share secret/shop/db", "unshare secret/shop/db ann", "unprotect secret/shop/db"])
+    for (const line of [
+      "share secret/shop/db",
+      "unshare secret/shop/db ann",
+      "unprotect -emergency=now secret/shop/db",
+    ])
       expect(await site.run(`kv ${line}`), line).toMatchObject({
         code: 0,
         err: expect.stringContaining("is not in the folder"),
@@ -99,8 +108,8 @@ describe("the deletion of a folder's last secret", () => {
       (
         await site.session(
           "kv metadata delete secret/shop/db",
-          "kv delete secret/shop/prod/db",
-          "kv metadata delete secret/shop/prod/db",
+          "kv delete -emergency=now secret/shop/prod/db",
+          "kv metadata delete -emergency=now secret/shop/prod/db",
           "kv delete plain/shop/db",
         )
       ).replaceAll(/until .* UTC/g, "until <time>"),
@@ -109,10 +118,10 @@ describe("the deletion of a folder's last secret", () => {
       ! The trash keeps it until <time>.
       ! To undo it: strongroom trash restore secret/metadata/shop/db -id=<id>
       Success! Deleted secret/shop/db with all its versions
-      $ kv delete secret/shop/prod/db
+      $ kv delete -emergency=now secret/shop/prod/db
       ! To undo it, if your policies allow: strongroom kv undelete -versions=1 secret/shop/prod/db
       Success! Deleted version 1 of secret/shop/prod/db
-      $ kv metadata delete secret/shop/prod/db
+      $ kv metadata delete -emergency=now secret/shop/prod/db
       ! WARNING! secret/shop/ is empty, but keeps its shares for later secrets: ann as editor. To end them: strongroom kv unshare secret/shop/ NAME
       ! WARNING! secret/shop/prod/ is empty, but keeps its shares for later secrets: bob as approver. To end them: strongroom kv unprotect secret/shop/prod/
       ! The trash keeps it until <time>.
@@ -147,21 +156,20 @@ describe("kv move", () => {
       "share secret/shop/stage bob editor",
     ])
       await site.run(`kv ${line}`);
-    // Her policy, unlike a share, lets her move without approval.
-    await site.policy("mover", { "secret/*": "create read update patch delete list" });
+    await site.policy("mover", { "secret/*": "create read update patch delete list sudo" });
     await site.write(`identity/entity/id/${ann.id}`, { policies: ["mover"] });
     const moves = ["prod/ @old/", "stage/ @prod/", "prod/db @live/next"].map((ends) => ({
-      line: `kv move @${ends}`.replaceAll("@", "secret/shop/"),
+      line: `kv move -emergency=now @${ends}`.replaceAll("@", "secret/shop/"),
       token: ann.token,
     }));
     expect(await site.session(...moves)).toMatchInlineSnapshot(`
-      "$ kv move secret/shop/prod/ secret/shop/old/
+      "$ kv move -emergency=now secret/shop/prod/ secret/shop/old/
       ! WARNING! The protection in secret/shop/prod/ has moved to secret/shop/old/. Later secrets in secret/shop/prod/ do not have it.
       Success! 1 secret was moved.
-      $ kv move secret/shop/stage/ secret/shop/prod/
+      $ kv move -emergency=now secret/shop/stage/ secret/shop/prod/
       ! WARNING! The shares of secret/shop/stage/ have moved along, and now give access to secret/shop/prod/.
       Success! 1 secret was moved.
-      $ kv move secret/shop/prod/db secret/shop/live/next
+      $ kv move -emergency=now secret/shop/prod/db secret/shop/live/next
       ! WARNING! The shares of a folder above secret/shop/prod/db do not reach secret/shop/live/next.
       ! WARNING! Other approvers protect the moved secrets at secret/shop/live/next.
       Success! 1 secret was moved."
@@ -172,13 +180,16 @@ describe("kv move", () => {
     const { site } = await open();
     await site.run("kv protect secret/shop/prod bob");
     expect(
-      await site.session("kv move secret/shop/prod/ secret/shop/old/", "kv move secret/shop/db secret/shop/old/next"),
+      await site.session(
+        "kv move -emergency=now secret/shop/prod/ secret/shop/old/",
+        "kv move -emergency=now secret/shop/db secret/shop/old/next",
+      ),
     ).toMatchInlineSnapshot(`
-      "$ kv move secret/shop/prod/ secret/shop/old/
+      "$ kv move -emergency=now secret/shop/prod/ secret/shop/old/
       ! WARNING! The protection in secret/shop/prod/ has moved to secret/shop/old/. Later secrets in secret/shop/prod/ do not have it.
       Success! 1 secret was moved.
       Moved the share with bob as approver of secret/shop/prod/.
-      $ kv move secret/shop/db secret/shop/old/next
+      $ kv move -emergency=now secret/shop/db secret/shop/old/next
       ! WARNING! secret/shop/old/ is protected, so bob approves changes of secret/shop/old/next.
       Success! 1 secret was moved."
     `);

@@ -198,7 +198,7 @@ describe("a lead's commands", () => {
       "kv share -plan -app=approle secret/shop web viewer",
       "kv protect secret/shop/prod",
       "kv share secret/shop",
-      "kv unprotect secret/shop/prod",
+      "kv protect -direct= secret/shop/prod",
       "kv unshare secret/shop ann",
     ];
     expect(await site.session(...lines.map(asLead))).toMatchInlineSnapshot(`
@@ -210,22 +210,24 @@ describe("a lead's commands", () => {
       Give web a role in auth/approle/
       This is the plan. Nothing was changed.
       $ kv protect secret/shop/prod
+      ! WARNING! Nobody approves their own requests, so lea cannot change or end this protection alone.
       ! WARNING! Without a share or a policy for secret/shop/prod/, lea sees which keys change, but no values. To show them, add a share as viewer.
-      ! WARNING! only a token with update and sudo on sys/policies/who-can sees the access that policies give
       Add lea as approver of secret/shop/prod/
       Success! secret/shop/prod/ requires approval for changes.
       Changes in secret/shop/prod/ need the approval of lea.
-      It is unknown whether someone can write without it.
+      Nobody writes directly in secret/shop/prod/.
       $ kv share secret/shop
       Name | Kind | Access | Through | Until
       ann | person | editor | share of secret/shop/
 
       Changes in secret/shop/prod/ need the approval of lea.
+      Nobody writes directly in secret/shop/prod/.
       Unknown: the list may be incomplete, because only a token with update and sudo on sys/policies/who-can sees the access that policies give.
-      $ kv unprotect secret/shop/prod
-      ! WARNING! only a token with update and sudo on sys/policies/who-can sees the access that policies give
-      Remove lea as approver of secret/shop/prod/
-      Success! secret/shop/prod/ itself does not require approval for changes.
+      $ kv protect -direct= secret/shop/prod
+      ! WARNING! Without a share or a policy for secret/shop/prod/, lea sees which keys change, but no values. To show them, add a share as viewer.
+      Success! secret/shop/prod/ requires approval for changes.
+      Changes in secret/shop/prod/ need the approval of lea.
+      Nobody writes directly in secret/shop/prod/.
       $ kv unshare secret/shop ann
       Remove ann as editor of secret/shop/
       Success! Took back the share of secret/shop/ with ann.

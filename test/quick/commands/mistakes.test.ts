@@ -91,8 +91,7 @@ describe("the advice of a message", () => {
 
     const waiting = await as("ann", "kv patch -approval-reason=TEXT secret/shop/db port=3");
     await site.person("cat");
-    await site.write("sys/shares/secret/shop/approver:person:cat", {});
-    await site.run("delete sys/shares/secret/shop/approver:person:bob");
+    await site.run("kv protect -emergency=now secret/shop cat");
     expect((await as("ann", COMMAND.exec(waiting.err)?.[1])).out).toMatch(/cannot run.*"cat".*make a new request/s);
   });
 });

@@ -218,7 +218,7 @@ describe("kv move -plan", () => {
     token = await editor("ann", "shop/");
     await editor("eve", "shop/");
     await site.person("bob");
-    await done("kv protect secret/shop/ bob");
+    await done("kv protect -direct=policy:root secret/shop/ bob");
     await site.write("secret/rotation/shop/db", { period: "1h", key: "password" });
     await report("shop/db");
     await site.policy("web", { "secret/data/shop/*": "read" });
@@ -254,7 +254,7 @@ describe("kv move -plan", () => {
       exit 2"
     `);
     expect(await site.get("shop/db")).toEqual({ password: "one" });
-    await done("kv move -force secret/shop/ secret/store/");
+    await done("kv move -emergency=now -force secret/shop/ secret/store/");
     const { out } = await site.run({ line: `approvals show ${id}`, token: site.tokenOf("eve") });
     expect(out).toContain("the folder of secret/shop/new was moved");
   });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { Site } from "./site.ts";
 
-const ALL = 'capabilities = ["create", "read", "update", "patch", "delete", "list"]';
+const ALL = 'capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"]';
 const GATE = 'control_group { factor "f" { identity { group_names = ["security"] approvals = 1 } } }';
 const RULES = { deny: 'capabilities = ["deny"]', gate: `capabilities = ["read"] ${GATE}` };
 /** Each takes `a/from/in/x` to `b/to/in/x`. */
@@ -42,7 +42,7 @@ async function open(verb = "move") {
     writer: await mover("writer", {}),
   };
   let count = 0;
-  /** Runs a move in a new folder, for which `@` stands. */
+  /** Runs a move in a new folder, for which `@` stands. It passes protections, so that the server judges their move. */
   const move = async (line: string, token: string, shares: readonly string[], rules: Record<string, string> = {}) => {
     const top = `t${count++}/`;
     await site.put(`${top}a/from/in/x`, { password: "p" });
@@ -50,7 +50,7 @@ async function open(verb = "move") {
     for (const share of shares) await site.write(`sys/shares/secret/${top}${share}`);
     const own = Object.entries(rules).map(([path, body]) => [`secret/data/${top}${path}`, body]);
     await policy("limit", { other: ALL, ...Object.fromEntries(own) });
-    return await site.run({ line: `kv ${verb} ${line.replaceAll("@", `secret/${top}`)}`, token });
+    return await site.run({ line: `kv ${verb} -emergency=now ${line.replaceAll("@", `secret/${top}`)}`, token });
   };
   return { site, tokens, mover, move };
 }

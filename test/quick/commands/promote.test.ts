@@ -11,12 +11,12 @@ async function open(): Promise<Site> {
   return site;
 }
 
-/** Ann edits `secret/`, and Bob approves the changes in `secret/prod/`. */
+/** Ann edits `secret/`, and Bob approves the changes in `secret/prod/`, which root writes directly. */
 async function openProtected() {
   const site = await open();
   const [ann, bob] = [await site.person("ann"), await site.person("bob")];
   await site.write("sys/shares/secret/editor:person:ann", {});
-  await site.write("sys/shares/secret/prod/approver:person:bob", {});
+  await site.write("sys/protections/secret/prod", { approvers: ["bob"], direct: ["policy:root"] });
   return { site, ann: ann.token, bob: bob.token };
 }
 

@@ -234,7 +234,7 @@ describe("kv unshare", () => {
 });
 
 describe("kv protect", () => {
-  it("holds the changes of editors, names who can still write, and is lifted again", async () => {
+  it("holds every writer, and is lifted again in an emergency", async () => {
     const { site, ann } = await open();
     await site.run("kv share secret/shop ann editor");
     await site.token("deploy", { "secret/data/*": "update" });
@@ -252,17 +252,76 @@ describe("kv protect", () => {
       Add bob as approver of secret/shop/prod/
       Success! secret/shop/prod/ requires approval for changes.
       Changes in secret/shop/prod/ need the approval of bob.
-      These can still write without it:
-        token root, through policy root
-        token token-deploy, through policy deploy"
+      Nobody writes directly in secret/shop/prod/."
     `);
     expect(await put()).toBe(2);
-    expect(await site.session("kv unprotect secret/shop/prod")).toMatchInlineSnapshot(`
+    expect(
+      await site.session("kv unprotect secret/shop/prod", "kv unprotect -emergency=retired secret/shop/prod"),
+    ).toMatchInlineSnapshot(`
       "$ kv unprotect secret/shop/prod
+      ! DELETE sys/protections/secret/shop/prod: 403 * permission denied: secret/shop/prod/ is protected, and only a login can ask for approval. In an emergency, a token with sudo passes with a reason: -emergency=REASON, or the header Strongroom-Emergency
+      exit 2
+      $ kv unprotect -emergency=retired secret/shop/prod
       Remove bob as approver of secret/shop/prod/
       Success! secret/shop/prod/ itself does not require approval for changes."
     `);
     expect(await put()).toBe(0);
+  });
+
+  it("sets the number and the direct writers, names what the consumers also read, and waits to weaken", async () => {
+    const { site, ann } = await open();
+    const cat = await site.person("cat");
+    await site.policy("lead", {
+      "sys/shares/secret/shop/*": "list update delete",
+      "secret/*": "create read update patch delete list",
+    });
+    await site.write(`identity/entity/id/${ann.id}`, { policies: ["lead"] });
+    for (const name of ["common/env", "flags/env"]) await site.put(name);
+    for (const name of ["bob", "cat"]) await site.run(`kv share secret/shop ${name} viewer`);
+    const deploy = (await site.run("kv share -app=token -field=token secret/shop/prod deploy editor")).out.trim();
+    await site.run("kv share secret/common application:deploy viewer");
+    const secrets = ["shop/prod/db", "flags/env"].map((name) => ({ path: `secret/data/${name}`, version: 1 }));
+    await site.write("sys/consumer-reports", { host: "web-1", instance: "shop", secrets });
+    const asAnn = (line: string) => ({ line, token: ann.token });
+    expect(
+      await site.session(
+        asAnn("kv protect -approvals=2 -direct=application:deploy secret/shop/prod bob cat"),
+        { line: "kv put -field=version secret/shop/prod/tag tag=1", token: deploy },
+        asAnn("kv protect -approvals=1 secret/shop/prod"),
+        asAnn("kv put -emergency=down secret/shop/prod/tag tag=2"),
+        "kv put -emergency=down -field=version secret/shop/prod/tag tag=3",
+      ),
+    ).toMatchInlineSnapshot(`
+      "$ kv protect -approvals=2 -direct=application:deploy secret/shop/prod bob cat
+      ! WARNING! Consumers of secret/shop/prod/ also read secret/common/, secret/flags/, where changes need no approval.
+      Add bob as approver of secret/shop/prod/
+      Add cat as approver of secret/shop/prod/
+      Require 2 approvals in secret/shop/prod/
+      Add the application deploy as direct writer of secret/shop/prod/
+      Success! secret/shop/prod/ requires approval for changes.
+      Changes in secret/shop/prod/ need 2 approvals from bob or cat.
+      These write directly in secret/shop/prod/: the application deploy.
+      $ kv put -field=version secret/shop/prod/tag tag=1
+      1
+      $ kv protect -approvals=1 secret/shop/prod
+      ! Approval is required: this request needs 2 approvals, like all changes of secret/shop/prod/.
+      ! Ask for it with -approval-reason=TEXT. Add -approval-wait to wait for it.
+      exit 2
+      $ kv put -emergency=down secret/shop/prod/tag tag=2
+      ! PUT secret/data/shop/prod/tag: 403 * permission denied: passing a protection in an emergency needs sudo on "secret/data/shop/prod/tag"
+      exit 2
+      $ kv put -emergency=down -field=version secret/shop/prod/tag tag=3
+      2"
+    `);
+    const told = await site.run({ line: "approvals list", token: cat.token });
+    expect(told.err).toMatch(
+      /root passed the protection of secret\/shop\/prod\/ in an emergency: .*tag. Reason: "down"/,
+    );
+
+    const { err } = await site.run(asAnn("kv unprotect -approval-reason=retired secret/shop/prod"));
+    const id = /approvals approve (\w+)/.exec(err)?.[1];
+    for (const name of ["bob", "cat"]) await site.run({ line: `approvals approve ${id}`, token: site.tokenOf(name) });
+    expect(await site.run("kv put secret/shop/prod/tag tag=4")).toMatchObject({ code: 0 });
   });
 });
 
@@ -306,9 +365,9 @@ describe("the shares of a folder", () => {
 
   it("keep the gate of the secrets that a move has skipped", async () => {
     const { site } = await open();
-    await site.run("kv protect secret/shop bob");
+    await site.run("kv protect -direct=policy:root secret/shop bob");
     await site.run("kv put secret/store/db password=other");
-    await site.run("kv move -skip-existing -shares=take secret/shop/ secret/store/");
+    await site.run("kv move -emergency=now -skip-existing -shares=take secret/shop/ secret/store/");
     for (const folder of ["shop", "store"])
       expect(await site.session(`kv move secret/${folder}/db secret/free`)).toContain("need approval");
   });
@@ -320,14 +379,14 @@ describe("the shares of a folder", () => {
     await site.policy("closed", { "secret/data/shop/db": "deny" });
     await site.write(`identity/entity/id/${ann.id}`, { policies: ["closed"] });
     expect(
-      await site.session("kv move secret/shop/prod/db secret/shop/free", "secrets move secret/ kv/"),
+      await site.session("kv move secret/shop/prod/db secret/shop/free", "secrets move -emergency=now secret/ kv/"),
     ).toMatchInlineSnapshot(`
       "$ kv move secret/shop/prod/db secret/shop/free
       ! Changes in secret/shop/prod/ need approval, and those of secret/shop/free would not.
       ! Nothing was moved. Choose an empty destination that has the same approvers and the same restrictions in policies.
       ! To move anyway, give -shares=take or -shares=leave.
       exit 1
-      $ secrets move secret/ kv/
+      $ secrets move -emergency=now secret/ kv/
       ! POST sys/remount: 400 * these policies restrict shared folders of secret/, and would no longer: closed. Add their rules for the new paths first, or end these shares
       exit 2"
     `);

@@ -235,8 +235,12 @@ describe("kv delete -recursive", () => {
   async function shop() {
     const site = await open("shop/a", "shop/prod/db", "shop/earlier", "shopping");
     const [ann] = [await site.person("ann"), await site.person("bob")];
-    for (const share of ["shop/editor:ann", "shop/prod/approver:bob", "viewer:bob"])
-      await site.write(`sys/shares/secret/${share}`);
+    for (const share of ["shop/editor:ann", "viewer:bob"]) await site.write(`sys/shares/secret/${share}`);
+    await site.policy("lead", { other: "read" });
+    await site.write("sys/protections/secret/shop/prod", {
+      approvers: ["bob"],
+      direct: ["policy:root", "policy:lead"],
+    });
     await site.call("delete", "secret/metadata/shop/earlier");
     await site.pass(60);
     return { site, token: ann.token };

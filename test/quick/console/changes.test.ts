@@ -5,8 +5,9 @@ import { Site } from "./site.ts";
 
 const site: Site = new Site(async () => {
   for (const name of ["ann", "bob"]) await site.person(name);
-  for (const share of ["editor:person:ann", "prod/approver:person:bob", "prod/viewer:person:bob"])
+  for (const share of ["editor:person:ann", "prod/viewer:person:bob"])
     await site.write(`sys/shares/secret/shop/${share}`, {});
+  await site.write("sys/protections/secret/shop/prod", { approvers: ["bob"], direct: ["policy:root"] });
 });
 
 const open = (page: string, name = "ann") => site.open(page, site.tokenOf(name));

@@ -227,7 +227,8 @@ describe("a copy or a move", () => {
     await site.person("kim");
     for (const each of ["a", "b"]) await put(`partly/${each}`, { from: "old" });
     await put("taken/a", { from: "there" });
-    for (const role of ["approver", "viewer"]) await site.write(`sys/shares/secret/partly/${role}:person:kim`, {});
+    await site.write("sys/shares/secret/partly/viewer:person:kim", {});
+    await site.write("sys/protections/secret/partly", { approvers: ["kim"], direct: ["policy:root"] });
     await site.open("secrets/secret/partly/");
     await press("Copy or move");
     await press("Move");

@@ -7,8 +7,8 @@ import { downloads, window } from "./window.ts";
 
 const site: Site = new Site(async () => {
   for (const name of ["ann", "bob"]) await site.person(name);
-  for (const share of ["editor:person:ann", "approver:person:bob"])
-    await site.write(`sys/shares/secret/shop/${share}`, {});
+  await site.write("sys/shares/secret/shop/editor:person:ann", {});
+  await site.write("sys/protections/secret/shop", { approvers: ["bob"], direct: ["policy:root"] });
 });
 
 /** Lets a test cut the page's streams, and keep the responses of its reads back. */

@@ -401,12 +401,17 @@ describe("the sharing of a folder", () => {
     const [token = ""] = /hvs\.[\w.-]+/.exec(await copied("the line")) ?? [];
     expect(await site.read("secret/data/service/db", { token })).toMatchObject({ data: { a: "1" } });
     await fill({ "Require approval for changes": true });
-    await fill({ Approvers: "ida" });
-    await press("Set approvers");
+    await fill({ Approvers: "ida", "Write directly": "application:web" });
+    await press("Protect");
     await sees(
-      "Changes in secret/service/ need the approval of ida. These can still write without it: token root, through policy root",
+      "Changes in secret/service/ need the approval of ida. These write directly in secret/service/: the application web.",
     );
     await fill({ "Require approval for changes": false });
+    await press("Emergency");
+    await fill({ Reason: "The service is retired" });
+    await press("Change now");
     await expect.poll(text).not.toContain("need the approval");
+    await site.open("approvals", site.tokenOf("ida"));
+    await sees("root passed the protection of secret/service/ in an emergency");
   });
 });

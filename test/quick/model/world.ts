@@ -10,6 +10,7 @@ import { closureOf, mayBeGated, refusalOf } from "./rules/access.ts";
 import { type Layout, type Recipient, State } from "./rules/state.ts";
 import type { Answer } from "./server/answer.ts";
 import type { Cluster } from "./server/cluster.ts";
+import { IN_EMERGENCY } from "./server/sharing-api.ts";
 import type { Tally } from "./tally.ts";
 import { Violation } from "./violation.ts";
 import { type Access, type Exit, UNSEEN } from "./ways.ts";
@@ -78,7 +79,7 @@ export class World {
 
   /** Works like `ask` with the root token, for a request that must succeed. Returns its data. */
   async operate(operation: Operation, path: string, body?: Body): Promise<Body> {
-    const { result, data, text } = await this.ask(operation, path, { body });
+    const { result, data, text } = await this.ask(operation, path, { body, headers: IN_EMERGENCY });
     if (result === undefined) throw new Violation(`the operator cannot ${operation} ${path}: ${text}`);
     return data;
   }

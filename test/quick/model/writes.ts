@@ -34,6 +34,7 @@ export const WRITES = {
 /** Steps use these routes too, each in one spelling. */
 export const OTHER_WRITES: readonly string[] = [
   "sys/shares/*path",
+  "sys/protections/*path",
   "auth/approle/login",
   "auth/userpass/login/:username",
   "identity/invitation/:name",

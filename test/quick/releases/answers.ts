@@ -67,7 +67,7 @@ export async function checkAnswers(server: Server, answers: readonly Answer[]): 
     if (answer.only !== undefined && answer.only !== server.source) continue;
     const check = () =>
       "command" in answer
-        ? server.command(answer.command.split(" "), answer.namespace ?? "")
+        ? server.command(wordsOf(answer.command), answer.namespace ?? "")
         : checkRequest(server.api(), answer);
     try {
       await (answer.waits ? eventually(check, WAIT) : check());
@@ -75,6 +75,11 @@ export async function checkAnswers(server: Server, answers: readonly Answer[]): 
       throw new Error(`wrong answer to ${"command" in answer ? answer.command : answer.path}`, { cause });
     }
   }
+}
+
+/** Release 0.7.0 let root end a protection without a reason. */
+function wordsOf(command: string): string[] {
+  return command.replace(/^kv unprotect /, "kv unprotect -emergency=upgraded ").split(" ");
 }
 
 export function apiRequest({ path, body, token, method = body === undefined ? "GET" : "POST" }: Request): ApiRequest {

@@ -77,6 +77,11 @@ async function share(table: RouteTable): Promise<Body> {
   return { path: `${name}/viewer:policy:default`, folder: `${name}/` };
 }
 
+async function protection(table: RouteTable): Promise<Body> {
+  const { folder } = await share(table);
+  return { path: `${folder}prod`, approvers: [await idOf(table, "entity")], approvals: 1, direct: [] };
+}
+
 async function formerShare(table: RouteTable): Promise<Body> {
   const [name, { folder }] = [`share/${newName()}`, await share(table)];
   const header = JSON.stringify({ folder, role: "viewer", to: { kind: "application", name: "web" } });
@@ -109,6 +114,7 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "sys/bridge/policy": { mounts: ["auth/sample/"] },
   "sys/import-record-stamp": { path: "auth/sample/users/a" },
   ...each(["sys/shares/*path", "delete sys/shares/*path"], share),
+  ...each(["sys/protections/*path", "delete sys/protections/*path"], protection),
   ...each(["sys/former-shares/*name", "delete sys/former-shares/*name"], formerShare),
   "sys/move": MOVE,
   "sys/move/audit-salt": { device: "file", salt: "a" },

@@ -36,6 +36,8 @@ const WITHOUT_OBJECT: readonly RegExp[] = [
   /^identity\/invitation\//,
   // The name has a mount, a role and a holder. `sharing/lead.test.ts` tries its spellings.
   /^sys\/shares\//,
+  // The name is a folder of a mount, which has one spelling.
+  /^sys\/protections\//,
   // This route only explains the paths of version 2.
   /^kv2\/\*path$/,
 ];

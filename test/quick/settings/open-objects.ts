@@ -73,6 +73,7 @@ export async function storeCases(
   }
   for (const { path, body, opening, openedAt } of cases) {
     if (path.includes("/rotation/")) await write(path.replace("/rotation/", "/data/"), { data: { password: "p" } });
+    if (path.startsWith("sys/protections/")) await write("identity/group/name/open-approvers", {});
     const method = path.includes("/mfa/") && (await write("identity/mfa/method/totp", { issuer: "Open" }));
     const whole = { ...body, ...(method && { mfa_method_ids: [method["method_id"]] }) };
     await write(path, opens && !openedAt ? { ...whole, ...opening } : whole);
@@ -99,6 +100,14 @@ function roleCases({ ca }: World): readonly OpenCase[] {
       opening: { allow_any_audience: true },
       changes: { allow_any_audience: undefined, bound_audiences: [VARIABLES.NEW_BOUND_AUDIENCES] },
     })),
+    {
+      path: "sys/protections/open-kv/prod",
+      rules: "direct_writers",
+      body: { approvers: ["open-approvers"], direct: ["policy:root"] },
+      opening: { direct_unreviewed: true },
+      changes: { direct_unreviewed: false },
+      isOnlyOurs: true,
+    },
     {
       path: "auth/open-cert/certs/web",
       rules: "unasked_responder",

@@ -246,6 +246,6 @@ describe("the list of a folder", () => {
       "the rights of its owner",
     ]);
     const verdict = { answer: "unknown", reasons: ["sealed"] } as const;
-    expect(approvalLines({ approvers: [], ungated: [], verdict }).join()).toContain("unknown");
+    expect(approvalLines({ approvers: [], protections: [], ungated: [], verdict }).join()).toContain("unknown");
   });
 });

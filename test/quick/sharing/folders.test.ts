@@ -22,7 +22,7 @@ describe("requiring approval", () => {
     await share(office.api, editor("ann"));
     await share(office.api, editor("bob", folder("secret/")));
     await expect(requireApproval(office.api, { folder: SHOP, approvers: [] })).rejects.toThrow("Name an approver");
-    await requireApproval(office.as("ada"), { folder: SHOP, approvers: [] });
+    await requireApproval(office.as("ada"), { folder: SHOP, approvers: [], direct: ["admins", "policy:root"] });
     await share(office.api, editor("carl", PROD));
     for (const who of ["ann", "bob", "carl"]) {
       expect(await office.tries(who, "update", PROD_DB), who).toBe("gated");
@@ -80,7 +80,7 @@ describe("requiring approval", () => {
     await office.policy("own", rule("secret/data/*", ["update"]), rule(PROD_DB, ["update"], GATE));
     await office.person("bob", "own");
     await office.group("security", [], "ann");
-    await requireApproval(office.api, { folder: SHOP, approvers: ["ann"] });
+    await requireApproval(office.api, { folder: SHOP, approvers: ["ann"], direct: ["bob"] });
     expect((await accessTo(office.api, SHOP)).ungated?.map(({ name }) => name)).toContain("userpass-bob");
     const { accessor } = wrapOf(
       await office.cluster.nodes[0].call("update", PROD_DB, { token: office.tokenOf("bob"), body: { data: {} } }),

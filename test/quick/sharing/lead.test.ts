@@ -67,7 +67,9 @@ describe("a team lead", () => {
       asEditor,
       asEditor,
     ]);
-    expect(await office.tries("lea", "delete", "sys/shares/secret/shop/approver:lea")).toBe(asEditor);
+    expect(await office.tries("lea", "delete", "sys/shares/secret/shop/approver:lea")).toBe(
+      asEditor === "allowed" ? "gated" : asEditor,
+    );
   });
 
   describe.each([

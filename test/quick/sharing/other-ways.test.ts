@@ -20,11 +20,13 @@ it.each([
   ["secret", "secret/metadata/shop/*", "patch"],
   ["secret", "secret/data/shop/*", "recover"],
   ["old", "old/shop/*", "recover"],
-])("in %s, a policy with %s and only %s writes without approval, unless it has a gate", async (mount, path, right) => {
+])("in %s, a direct policy with %s and only %s is listed, unless it has a gate", async (mount, path, right) => {
   const at = folder(`${mount}/shop`);
   const office = await protectedOffice(at);
   await office.policy("narrow", rule(path, [right]));
   await office.person("tom", "narrow");
+  expect(await ungatedPolicies(office, at)).not.toContain("narrow");
+  await requireApproval(office.api, { folder: at, approvers: [], direct: ["policy:narrow"] });
   expect(await ungatedPolicies(office, at)).toContain("narrow");
   await office.policy("narrow", rule(path, [right], GATE));
   expect(await ungatedPolicies(office, at)).not.toContain("narrow");

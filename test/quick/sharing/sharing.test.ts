@@ -228,14 +228,14 @@ describe("a share", () => {
     }
   });
 
-  it("brings no gate to a request that the policies allow, and lifts none of a twin route", async () => {
+  it("meets the protections that a policy meets, and lifts no gate of a twin route", async () => {
     const office = await withAnn();
     await office.policy("own", rule("secret/destroy/*", ["update"]));
     await office.person("bob", "own");
     await share(office.api, editor("bob"));
     await requireApproval(office.api, { folder: PROD, approvers: ["ann"] });
     const destroy = (name: string) => office.tries("bob", "update", `secret/destroy/shop/${name}`, { versions: [1] });
-    expect([await destroy("prod/db"), await office.tries("bob", "delete", PROD_DB)]).toEqual(["allowed", "gated"]);
+    expect([await destroy("prod/db"), await office.tries("bob", "delete", PROD_DB)]).toEqual(["gated", "gated"]);
     await office.policy("own", rule("secret/data/*", ["read"], GATE));
     expect(await destroy("db")).toBe("gated");
   });

@@ -67,6 +67,8 @@ export class Ledger {
   /** The oldest comes first. */
   readonly trash: Secret[] = [];
   protectedFolders = new Set<string>();
+  /** The protected folders that name bob as a direct writer. */
+  directFolders = new Set<string>();
   /** Each is a person's name, a space and a folder. */
   shares = new Set<string>();
   readonly known: Readonly<Record<Person, Set<string>>> = {
@@ -117,6 +119,7 @@ export class Ledger {
     for (const secret of moved) this.secrets.set(secret.name, secret);
     this.protectedFolders = new Set(this.protectedFolders.values().map((folder) => renamed(folder, from, to)));
     this.crew.folder = renamed(this.crew.folder, from, to);
+    this.directFolders = new Set(this.directFolders.values().map((folder) => renamed(folder, from, to)));
     const shares = this.shares.values().map((share) => share.split(" "));
     this.shares = new Set(shares.map(([who, folder = ""]) => `${who} ${renamed(folder, from, to)}`));
   }
@@ -133,8 +136,10 @@ export class Ledger {
     }
   }
 
-  isProtected(name: string): boolean {
-    return [...this.protectedFolders].some((folder) => name.startsWith(folder));
+  /** True if a protection holds the changes of `who`, or by default those of anyone. */
+  isProtected(name: string, who?: Person): boolean {
+    const holds = (folder: string): boolean => who !== "bob" || !this.directFolders.has(folder);
+    return [...this.protectedFolders].some((folder) => name.startsWith(folder) && holds(folder));
   }
 
   mayEdit(who: Person, name: string): boolean {

@@ -162,11 +162,11 @@ async function setUp(): NonNullable<typeof firstDay> {
   await cluster.write(`sys/shares/${CREW_FOLDER}editor:group:crew`);
   for (const [who, folder] of SHARES.map((share) => share.split(" ")))
     await cluster.write(`sys/shares/${folder}editor:person:${who}`);
-  for (const folder of PROTECTED) await cluster.write(`sys/shares/${folder}approver:person:cat`);
   const ledger = new Ledger();
   fill(ledger);
   for (const { name, versions, hasVersions } of ledger.secrets.values())
     for (const { data } of versions.values()) await cluster.write(pathOf(name), hasVersions ? { data } : data);
+  for (const folder of PROTECTED) await cluster.write(`sys/shares/${folder}approver:person:cat`);
   await cluster.pass(60);
   const rows = (await cluster.store.rows()).map(({ key, row }) => ({ key, ...row }));
   await cluster.close();

@@ -71,12 +71,27 @@ export class Team {
     const { who, text, operation, path, body } = call;
     this.tell(`${who}: ${text}`);
     const contentType = operation === "patch" ? { contentType: "application/merge-patch+json" } : {};
-    const { result, text: error } = await this.server.send(who, operation, path, { body, ...contentType });
+    const first = await this.server.send(who, operation, path, { body, ...contentType });
+    const isForced = who === "admin" && first.text.includes(" is protected, ");
+    if (isForced) this.story.push(`${this.story.pop()}  [protected, and passed in an emergency]`);
+    const reason = `emergency ${this.story.length}`;
+    const forced = { body, ...contentType, headers: { "strongroom-emergency": [reason] } };
+    const { result, text: error } = isForced ? await this.server.send(who, operation, path, forced) : first;
     if (result === undefined) return this.conclude("refused", error);
     if (result.kind === "data" && result.wrap !== undefined) return this.hold(call, wrapOf(result).accessor);
     if (result.kind === "not-found" || (result.kind === "data" && result.status === 404))
       return this.conclude("refused", "not found");
-    return this.enter(call);
+    if (!isForced) return this.enter(call);
+    await this.requireTold(reason);
+    call.apply(...call.names);
+    return "done";
+  }
+
+  /** Throws `Violation` unless the approver hears of an emergency. */
+  async requireTold(reason: string): Promise<void> {
+    const { data } = await this.server.send("cat", "read", "sys/approvals");
+    const told = (data["emergencies"] ?? []) as readonly { readonly reason: string }[];
+    if (!told.some((each) => each.reason === reason)) throw new Violation("the approver is not told of an emergency");
   }
 
   hold(change: Change, id: string): Outcome {
@@ -85,11 +100,11 @@ export class Team {
     return this.conclude("held", `request ${this.#asked}`);
   }
 
-  /** Enters a change that no approver has seen. Only an administrator's policy passes a protection. */
+  /** Enters a change that no approver has seen. Only a direct writer passes a protection, and never ends one. */
   enter({ who, names, apply }: Change): Outcome {
-    const before = this.#protectedState();
+    const before = this.#protectedState(who);
     apply(...names);
-    if (who !== "admin" && this.#protectedState() !== before)
+    if (!isKept(before, this.#protectedState(who)))
       throw new Violation(`${who} has changed a protected folder without an approval`);
     return "done";
   }
@@ -118,14 +133,20 @@ export class Team {
     }
   }
 
-  #protectedState(): string {
+  /** Returns the secrets of each protected folder that holds `who`, and whether it has a direct writer. */
+  #protectedState(who: Person): ReadonlyMap<string, string> {
     const { ledger } = this;
     const stateOf = ({ name, versions, rotatedKey }: Secret): string =>
       [name, rotatedKey, ...[...versions].map(([number, { data, state }]) => [number, state, shown(data)])].join();
-    return [...ledger.secrets.values()]
-      .filter(({ name }) => ledger.isProtected(name))
-      .map(stateOf)
-      .toSorted()
-      .join("\n");
+    const contentOf = (folder: string): string => {
+      const secrets = ledger.within(folder).filter(({ name }) => ledger.isProtected(name, who));
+      return [ledger.directFolders.has(folder), ...secrets.map(stateOf).toSorted()].join("\n");
+    };
+    return new Map([...ledger.protectedFolders].map((folder) => [folder, contentOf(folder)]));
   }
+}
+
+/** A further protected folder is no change of the others. */
+function isKept(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): boolean {
+  return [...before].every(([folder, content]) => after.get(folder) === content);
 }

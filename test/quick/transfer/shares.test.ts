@@ -33,6 +33,16 @@ describe("an import", () => {
     expect(await to.keys("sys/shares/")).toEqual([SHARES[1]]);
   });
 
+  it("brings a protection as a whole, after its secrets", async () => {
+    const { from, to, imported } = await open();
+    const path = "sys/protections/secret/pay";
+    await from.write("secret/data/pay/db", { data: { a: 1 } });
+    await from.write(path, { approvers: ["ann", "support"], approvals: 2, direct: ["bob"] });
+    expect(await imported()).toMatchObject({ code: 0 });
+    expect(await to.read(path)).toEqual(await from.read(path));
+    expect(await to.read("secret/data/pay/db")).toMatchObject({ data: { a: 1 } });
+  });
+
   it("withholds the share of a namesake, and an editor whose approver does not arrive", async () => {
     const { to, imported } = await open();
     await to.write("identity/entity/name/bob", { metadata: { team: "another" } });

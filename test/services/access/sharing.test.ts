@@ -142,16 +142,20 @@ describe("sharing at a terminal", () => {
   it("moves a folder with its shares and its gate, and refuses to move a secret out of the gate", async () => {
     await done("kv put secret/live/db password=first");
     await done("kv share secret/live anna editor");
-    expect(await done("kv protect secret/live boris")).toContain("These can still write without it:\n  token root");
+    expect(await done("kv protect secret/live boris")).toContain("Nobody writes directly in secret/live/.");
     expect(await root("kv move secret/live/db secret/open/db")).toMatchObject({
       code: 1,
       err: expect.stringContaining("need approval"),
     });
-    expect(await done("kv move secret/live/ secret/prod/")).toContain("Moved the share with anna as editor");
+    expect(await done("kv move -emergency=now secret/live/ secret/prod/")).toContain(
+      "Moved the share with anna as editor",
+    );
     expect((await as(ann, "kv put secret/prod/db password=second")).err).toContain("approval");
-    expect((await root("kv move -shares=leave secret/prod/ secret/later/")).err).toContain("stays behind");
-    await done("kv move -shares=only secret/prod/ secret/later/");
-    await done("kv unprotect secret/later");
+    expect((await root("kv move -emergency=now -shares=leave secret/prod/ secret/later/")).err).toContain(
+      "stays behind",
+    );
+    await done("kv move -emergency=now -shares=only secret/prod/ secret/later/");
+    await done("kv unprotect -emergency=now secret/later");
     expect((await as(ann, "kv put secret/later/db password=second")).code).toBe(0);
   });
 

@@ -113,15 +113,18 @@ describe("sharing a folder", () => {
     expect(filled.join()).not.toMatch(/path "|[0-9a-f]{8}-/);
   });
 
-  it("requires approval with one switch, moves the folder with its shares, and ends the application", async () => {
+  it("requires approval, moves the folder with its shares, and ends the application", async () => {
     const page = await newPage();
     await page.goto(nodes.url("secrets/secret/shop/"));
     await logInAs(page, "ada", PASSWORD);
     await button(page, "Share").click();
     await tabTo(page, field(page, "Require approval for changes"));
     await page.keyboard.press("Space");
+    await field(page, "Approvers").fill("ada");
+    await field(page, "Write directly").fill("admins");
+    await button(page, "Protect").click();
     await sees(page, "Changes in secret/shop/ need the approval of ada.");
-    for (const line of [/still write without it:/, /person userpass-ada, through/, /group admins, through/])
+    for (const line of [/write directly in secret.shop.: the group admins/, /person userpass-ada, through/])
       await sees(page, line);
     await page.keyboard.press("Escape");
 
@@ -132,7 +135,11 @@ describe("sharing a folder", () => {
     await sees(page, "has other secrets, which the shares of secret/shop/ would open too");
     await field(page, "New name").fill("store/");
     await button(page, "Move folder").click();
-    await sees(page, "Moved the share with the application web as viewer");
+    await button(page, "Emergency").click();
+    await field(page, "Reason").fill("The shop has a new name");
+    await button(page, "Change now").click();
+    await sees(page, "the approvers are told");
+    await page.goto(nodes.url("secrets/secret/store/"));
     line = line.replace("secret/shop/", "secret/store/");
     expect(await start()).toBe("hunter2\n");
 

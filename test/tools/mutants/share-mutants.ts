@@ -6,6 +6,8 @@ const PROPOSER = "packages/system/src/shares/proposer.test.ts";
 const BLIND = "packages/system/src/approvals/blind-write.test.ts";
 const MOVES = "test/quick/commands/moved-shares.test.ts";
 
+const PROTECTIONS = "packages/system/src/shares/protections.test.ts";
+
 export const SHARE_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: "packages/core/src/shares/share-rules.ts", test: PROPOSER }, [
     ["proposer-unprotected", "a proposer writes in a folder without an approver", "if (factors.length > 0) "],
@@ -19,6 +21,15 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
       "the end of a proposal confirms a guess",
       "payload.isBlind ? storedState(inspected)?.versions : ",
     ],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/pipeline/protection.ts", test: PROTECTIONS }, [
+    ["direct-writer-unprotects", "a direct writer ends a protection", "met.isWeakened || "],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/pipeline/emergency.ts", test: PROTECTIONS }, [
+    ["emergency-without-sudo", "any writer passes a protection with a reason", "acl.root ? [] : protections", "[]"],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: PROTECTIONS }, [
+    ["write-overtakes-protection", "a write commits after its folder was protected", ", ...writes]", "]"],
   ]),
   ...mutantsOf({ file: "packages/policy/src/merged-rule.ts", test: `${TESTS}/sharing.test.ts` }, [
     ["share-lifts-deny", "a share grants what a policy denies", "if (this.grantsSomething) "],

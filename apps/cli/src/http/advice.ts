@@ -43,7 +43,7 @@ export function hintFor(refused: Refused, advice: Advice): string | undefined {
   if (subcode === "approval_required")
     return advice.gate ?? "Ask for it with -approval-reason=TEXT. Add -approval-wait to wait for it.";
   // Its message has the next step.
-  if (subcode === "no_approver") return undefined;
+  if (subcode === "no_approver" || subcode === "protected_folder") return undefined;
   if (subcode === "root_namespace_only") return "Leave out -namespace, and unset VAULT_NAMESPACE.";
   if (status === 501) return "Initialize the cluster with: strongroom operator init";
   if (status === 403) return denialHint(refused, advice);

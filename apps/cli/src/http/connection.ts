@@ -102,6 +102,11 @@ export const CONNECTION_FLAGS = {
     help: "If the request needs approval, ask for it with this reason.",
   },
   "approval-wait": { kind: "switch", help: "Wait for that approval, and then run the request." },
+  emergency: {
+    kind: "string",
+    value: "REASON",
+    help: "Change a protected folder without approval. It needs sudo, and the approvers are told.",
+  },
   header: { kind: "list", value: "NAME=VALUE", help: "Additional header. May be given more than once." },
   "non-interactive": { kind: "switch", help: "Never prompt for input: fail instead." },
   "disable-redirects": {
@@ -154,7 +159,9 @@ export interface Connection {
   readonly advice?: Advice;
 }
 
-interface ConnectionFlagValues extends Omit<FlagValues<typeof CONNECTION_FLAGS>, "unlock-key" | "approval-wait"> {
+interface ConnectionFlagValues
+  extends Omit<FlagValues<typeof CONNECTION_FLAGS>, "unlock-key" | "approval-wait" | "emergency"> {
+  readonly emergency?: string | undefined;
   readonly "approval-wait"?: boolean;
   readonly "fallback-address"?: readonly string[];
 }
@@ -191,7 +198,7 @@ export function connectionFrom(context: Context, flags: ConnectionFlagValues): C
     wrapTtl: flags["wrap-ttl"] ?? fromEnvironment(environment, "WRAP_TTL"),
     // A command with -field prints the response as it is.
     wrapsReads: "field" in flags,
-    headers: headersFrom(environment, flags),
+    headers: [...headersFrom(environment, flags), ...emergencyHeader(flags)],
     watch: context.watch,
     warn: (text) => context.terminal.error(`WARNING! ${text}\n`),
     ...approvalFrom(context, flags),
@@ -280,6 +287,11 @@ function addressFrom(environment: Context["environment"], flags: ConnectionFlagV
     fromEnvironment(environment, "ADDR") ??
     CONNECTION_FLAGS.address.default
   );
+}
+
+function emergencyHeader({ emergency }: ConnectionFlagValues): NonNullable<Connection["headers"]> {
+  if (emergency?.trim() === "") throw new LocalError("-emergency needs a reason.");
+  return emergency === undefined ? [] : [["Strongroom-Emergency", encodeURIComponent(emergency.toWellFormed())]];
 }
 
 function approvalFrom({ terminal }: Context, flags: ConnectionFlagValues): Pick<Connection, "approval"> {

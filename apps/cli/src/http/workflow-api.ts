@@ -17,7 +17,8 @@ export function workflowApi(
     async send({ operation, path: own, body, ...rest }) {
       // The token of a parent namespace looks itself up there.
       const path = own === "auth/token/lookup-self" ? own : below + own;
-      const kind = holdsWrites && operation === "update" ? {} : ({ preflight: true } as const);
+      const kind =
+        holdsWrites && (operation === "update" || operation === "delete") ? {} : ({ preflight: true } as const);
       const request = { ...rest, ...kind, method: METHODS[operation], path };
       const { status, json } = await server.call({ ...request, ...(body && { body: JSON.stringify(body) }) }, [404]);
       return status === 404 ? undefined : ((json ?? {}) as Reply);

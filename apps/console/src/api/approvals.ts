@@ -1,5 +1,6 @@
 /** Requests that wait for other people's approval. They live in the namespace of the token, whatever the page's is. */
 import type { HeldRequest as AnyHeldRequest } from "@strongroom/workflows/responses";
+import type { Emergency } from "@strongroom/workflows/shares";
 import type { UseQueryResult } from "@tanstack/react-query";
 import { useSession } from "../session/store.ts";
 import type { Json } from "./json.ts";
@@ -15,6 +16,7 @@ export interface HeldRequests {
   readonly requests: readonly HeldRequest[];
   /** Empty unless more requests follow. */
   readonly next: string;
+  readonly emergencies?: readonly Emergency[];
 }
 
 export const REASON_LENGTH = 500;

@@ -20,6 +20,8 @@ export interface Call {
   readonly exact?: boolean;
   /** Lets a gate hold the call for approval, with this reason. Otherwise a gate refuses it. */
   readonly approvalReason?: string;
+  /** Passes the protection of a folder with this reason, which needs sudo. */
+  readonly emergencyReason?: string;
   /** Asks for a wrapped response that lasts this long. */
   readonly wrapTtl?: string;
   readonly signal?: AbortSignal | undefined;
@@ -89,6 +91,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
     ...(approvalReason === undefined
       ? { "strongroom-gate": "refuse" }
       : { "strongroom-reason": encodeURIComponent(approvalReason.toWellFormed()) }),
+    ...(call.emergencyReason && { "strongroom-emergency": encodeURIComponent(call.emergencyReason.toWellFormed()) }),
     ...(token !== "" && { "x-vault-token": token }),
     ...(namespace !== "" && { "x-vault-namespace": namespace }),
     ...(call.wrapTtl !== undefined && { "x-vault-wrap-ttl": call.wrapTtl }),
@@ -115,7 +118,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   if (isExpected(response)) return parsed as T;
   // No gate holds a batch.
   if (
-    response.headers.get("strongroom-subcode") === "approval_required" &&
+    ["approval_required", "protected_folder"].includes(response.headers.get("strongroom-subcode") ?? "") &&
     !/(?:^|\/)batch-(?:read|write)$/.test(path)
   ) {
     throw new GatedError(messageOf(parsed, response.status), { ...call, namespace });

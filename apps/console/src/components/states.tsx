@@ -88,11 +88,7 @@ export function Failure({ error }: { readonly error: Error | null | undefined })
     return (
       <Notice tone="warn">
         <p>{error.message.replace(/^permission denied: this/, "This")}.</p>
-        {session?.entityId ? (
-          <AskForApproval call={error.gated} />
-        ) : (
-          <p>Your token belongs to no person, so it cannot ask. Log in with a password, LDAP or OIDC.</p>
-        )}
+        <AskForApproval call={error.gated} />
       </Notice>
     );
   }

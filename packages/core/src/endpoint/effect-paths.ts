@@ -1,5 +1,6 @@
 /** Finds the requests that have the effect of a request, so that it meets their gates (ADR 65). */
 import {
+  type Change,
   effectOf,
   fieldsOf,
   type LogicalRequest,
@@ -57,6 +58,14 @@ export function effectPathsOf(scope: EffectScope, question: EffectQuestion): rea
     ...relatedPaths(scope, question),
     ...(touches ?? []).flatMap((touch) => touchedPaths(scope, namespace, touch)),
   ];
+}
+
+/** Returns the secrets that the effect of a write names. Throws `LogicalError` for invalid fields. */
+export function declaredChanges(scope: NameScope, question: EffectQuestion): readonly Change[] {
+  const { target, operation } = question;
+  if (target.match === undefined) return [];
+  const effect = effectOf(target.match.route, operation);
+  return ask(scope, question, effect, (context, fields) => effect.changes?.(context, fields, operation)) ?? [];
 }
 
 /**
@@ -118,7 +127,7 @@ function ask<T>(
   call: (context: SystemTouchContext, fields: ReturnType<typeof fieldsOf>) => T,
 ): T | undefined {
   const { match, mount } = target;
-  if (match === undefined || (effect.names === undefined && effect.touches === undefined)) return undefined;
+  if (match === undefined || (effect.names ?? effect.touches ?? effect.changes) === undefined) return undefined;
   return inNamespace(tx, namespace, () => {
     const context: SystemTouchContext = {
       transaction: tx,

@@ -4,6 +4,7 @@ import type { LogicalError, LogicalRequest, Origin } from "@strongroom/logical";
 import type { Gate } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
+import type { Protection } from "../shares/protections.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { AfterCommit } from "./system-context.ts";
 import type { Target } from "./target.ts";
@@ -26,6 +27,12 @@ export interface GatedRequest<Services> extends Requester<Services> {
   readonly origin: () => Origin;
 }
 
+/** A write that has passed protections without their approvers. */
+export interface EmergencyPass extends Pick<CoreRequest, "operation" | "path"> {
+  readonly reason: string;
+  readonly protections: readonly Protection[];
+}
+
 /** The methods refuse by throwing `LogicalError`. They return it if they have ended the request, which must be committed. */
 export interface Gatekeeper<Services> {
   /** Stores the request for its approvers, and returns the response with its wrapping token. */
@@ -39,6 +46,8 @@ export interface Gatekeeper<Services> {
   ): Promise<LogicalError | undefined>;
   /** Returns the approvers and the reason of a held request, if it exists. */
   justification(requester: Requester<Services>, id: string): Justification | undefined;
+  /** Tells the approvers about the writes of one request, in its transaction. */
+  reportEmergency(requester: Requester<Services>, requestId: string, passes: readonly EmergencyPass[]): void;
   /** Ends the held request in the transaction that runs it. */
   finish(requester: Requester<Services>, id: string): void;
 }

@@ -6,7 +6,7 @@ export type { ConditionSource, ConditionSurvey } from "./condition-source.ts";
 export type { AuditDevicesView, CoreDependencies } from "./dependencies.ts";
 export { effectPathsOf, type TouchedPath } from "./effect-paths.ts";
 export type { Endpoints } from "./endpoints.ts";
-export type { GatedRequest, Gatekeeper, Requester } from "./gatekeeper.ts";
+export type { EmergencyPass, GatedRequest, Gatekeeper, Requester } from "./gatekeeper.ts";
 export type { CoreServices } from "./services.ts";
 export { type AfterCommit, SystemContext } from "./system-context.ts";
 export {

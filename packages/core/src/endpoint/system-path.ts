@@ -93,8 +93,11 @@ interface SystemAccess {
   readonly explain?: (context: SystemContext, write: ExplainedWrite) => Promise<JsonMembers>;
   /** Restores what the handler gives to `SystemContext.putInTrash`. */
   readonly trash?: TrashKind;
-  /** A token needs no rule for the path, because the handler asks the policies about its object. Denies and gates apply. */
-  readonly needsNoRule?: true;
+  /**
+   * A token needs no rule for the path, or none for its writes, because the handler asks the policies about its object. Denies and
+   * gates apply.
+   */
+  readonly needsNoRule?: true | "writes";
   /** Finds the conditions that follow from the rows which the endpoint shows or mends. */
   readonly conditions?: ConditionSource;
 }

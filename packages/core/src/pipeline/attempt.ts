@@ -19,6 +19,7 @@ import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant, wrap } from "./answer.ts";
 import { approvedCall } from "./approved-call.ts";
 import { BatchOfWrites } from "./batch-writes.ts";
+import { claimsEmergency, inEmergency, noteEmergency } from "./emergency.ts";
 import { unfilterable } from "./filtered-list.ts";
 import { atGate, finishApproved, refuseChanged } from "./gate.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
@@ -57,7 +58,8 @@ export function runAttempt({ services, systems, state, tx, mode, preparing }: Ru
 function begin(attempt: Attempt): Outcome | Promise<Outcome> {
   const { state, bearer, preparing } = attempt;
   const { approved } = state.request;
-  const run = approved === undefined ? serve : async (at: Attempt) => finishApproved(at, approved, await serve(at));
+  const plain = state.changes && claimsEmergency(state.request) ? (at: Attempt) => inEmergency(at, serve) : serve;
+  const run = approved === undefined ? plain : async (at: Attempt) => finishApproved(at, approved, await serve(at));
   if (bearer === undefined || !bearer.useLimited || preparing) return run(attempt);
   if (attempt.target?.kind === "system" && attempt.target.declared?.sparesUses && isPlain(state.request))
     return run(attempt);
@@ -86,6 +88,7 @@ async function serve(attempt: Attempt): Promise<Outcome> {
     Object.assign(state, { approval: undefined, isRehearsal: false });
     state.trail.setHeld(false);
   }
+  if (permit.kind === "permitted" && permit.emergency) noteEmergency(state, permit.emergency);
   await NEXT_STAGE;
   state.trail.request(services.auditTable.settings(tx));
   const admitted = admit(attempt, resolved, permit);

@@ -26,13 +26,13 @@ export class Authorization {
   /** Set if the rules for the path allow the request only with approval. */
   readonly gate: Gate | undefined;
   readonly acl: CompiledAcl;
-  readonly #query: AclQuery;
+  readonly query: AclQuery;
   readonly #decision: Decision;
 
   private constructor(acl: CompiledAcl, query: AclQuery, decision: Decision, gate: Gate | undefined) {
     this.gate = gate;
     this.acl = acl;
-    this.#query = query;
+    this.query = query;
     this.#decision = decision;
   }
 
@@ -52,12 +52,18 @@ export class Authorization {
       query = { ...query, pastGates: true };
       decision = acl.check(query);
     }
-    if (decision.outcome === "denied" && !passesWithoutRule(target, decision)) throw refusalOf(acl, query, decision);
+    if (decision.outcome === "denied" && !passesWithoutRule(target, query, decision))
+      throw refusalOf(acl, query, decision);
     return new Authorization(acl, query, decision, gate);
   }
 
   get grantedBy(): readonly string[] {
     return this.#decision.grantingPolicies;
+  }
+
+  /** True if only a share allows the request. */
+  get needsShare(): boolean {
+    return this.#decision.rules.some(({ share }) => share !== undefined);
   }
 
   /** True if the token has the sudo capability, or root's, on the path. */
@@ -70,18 +76,19 @@ export class Authorization {
     folder: string,
     resolve: (path: string) => ReturnType<typeof aclPathOf>,
   ): ((key: string) => boolean) | undefined {
-    return keyFilter(this.acl, this.#query, folder, resolve);
+    return keyFilter(this.acl, this.query, folder, resolve);
   }
 
   /** Checks the body of a write or the query of a read. Throws `PermissionDeniedError`. */
   checkParameters(parameters: JsonObject | CoreRequest["query"] | undefined): void {
     if (this.#decision.outcome !== "parameters") return;
-    if (this.acl.checkParameters(this.#query, parameters).outcome !== "allowed") throw deniedByPolicy();
+    if (this.acl.checkParameters(this.query, parameters).outcome !== "allowed") throw deniedByPolicy();
   }
 }
 
-function passesWithoutRule(target: Target | undefined, decision: Decision): boolean {
-  return lacksRule(decision) && target?.kind === "system" && target.declared?.needsNoRule === true;
+function passesWithoutRule(target: Target | undefined, { operation }: AclQuery, decision: Decision): boolean {
+  const open = target?.kind === "system" ? target.declared?.needsNoRule : undefined;
+  return lacksRule(decision) && (open === true || (open === "writes" && WRITES.some((each) => each === operation)));
 }
 
 function lacksRule({ reason }: Decision): boolean {

@@ -9,6 +9,7 @@ import { approvalRequired, PermissionDeniedError } from "../request/errors.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
 import { admit, noHandler } from "./admit.ts";
+import { noteEmergency } from "./emergency.ts";
 import { requireMayWait } from "./gate.ts";
 import { identify } from "./identify.ts";
 import { authorize, type Permit } from "./permit.ts";
@@ -153,6 +154,7 @@ export async function auditParts(whole: RequestState, failure?: { readonly error
 async function write({ attempt, resolved, permit }: Authorized, passed: Gate | undefined): Promise<CoreResult> {
   const { services, state, tx } = attempt;
   if (permit.kind === "gated" && !includesGate(passed, permit.gate)) throw approvalRequired(permit.gate);
+  if (permit.kind === "permitted" && permit.emergency) noteEmergency(state, permit.emergency);
   state.trail.setHeld(false);
   state.trail.request(services.auditTable.settings(tx));
   const admitted = admit(attempt, resolved, permit);
@@ -173,7 +175,9 @@ function notBatchable(): LogicalError {
 
 function naming(error: unknown, write: string): unknown {
   if (error instanceof PermissionDeniedError) {
-    return error.subcode === "approval_required" || error.subcode === "no_approver"
+    return error.subcode === "approval_required" ||
+      error.subcode === "no_approver" ||
+      error.subcode === "protected_folder"
       ? new PermissionDeniedError(`${error.message} (${write})`, true, error.subcode)
       : new PermissionDeniedError(`permission denied (${write})`);
   }

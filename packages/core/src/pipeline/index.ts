@@ -3,6 +3,7 @@
 export { decodeAnswer, encodeAnswer } from "../idempotency/stored-answer.ts";
 export { MAX_REASON_LENGTH, reasonOf } from "./justification.ts";
 export { ownReadOf } from "./own-read.ts";
+export { holdingProtections } from "./protection.ts";
 export { requestCommands } from "./request-commands.ts";
 export { changesState } from "./request-state.ts";
 export {

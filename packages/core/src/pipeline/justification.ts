@@ -17,8 +17,12 @@ export function justificationOf({ services, state, tx, nowMs, bearer }: Attempt)
   return reason === "" ? undefined : { approvedBy: [], reason: reason.slice(0, MAX_REASON_LENGTH).toWellFormed() };
 }
 
+export function reasonOf(request: Pick<CoreRequest, "header">): string {
+  return headerText(request, REASON_HEADER);
+}
+
 /** The header has UTF-8, plain or percent-encoded. */
-export function reasonOf({ header }: Pick<CoreRequest, "header">): string {
-  const sent = header?.(REASON_HEADER).at(-1);
+export function headerText({ header }: Pick<CoreRequest, "header">, name: string): string {
+  const sent = header?.(name).at(-1);
   return sent === undefined ? "" : unescapeQuery(Buffer.from(sent, "latin1").toString());
 }

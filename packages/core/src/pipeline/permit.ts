@@ -12,9 +12,12 @@ import { effectPathsOf } from "../endpoint/effect-paths.ts";
 import { aclPathOf, type Target, takesPolicy, targetOf } from "../endpoint/target.ts";
 import { type Approval, permissionIn } from "../policies/permission.ts";
 import { PermissionDeniedError } from "../request/errors.ts";
+import { APPROVAL_TTL_SECONDS } from "../shares/share-rules.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { Authorization } from "./authorize.ts";
+import { claimsEmergency, type Emergency, emergencyOf } from "./emergency.ts";
 import { requireImport } from "./import-route.ts";
+import { factorsToAsk, holdingProtections } from "./protection.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
 import type { SnapshotUse } from "./snapshot-request.ts";
 
@@ -38,7 +41,14 @@ export interface Gated extends Allowed, Approval {
   readonly kind: "gated";
 }
 
-export type Permit = Gated | (Allowed & { readonly kind: "permitted" });
+export type Permit = Gated | (Allowed & { readonly kind: "permitted"; readonly emergency?: Emergency | undefined });
+
+interface Obstacles {
+  readonly needed?: Approval;
+  readonly emergency?: Emergency;
+}
+
+const FREE: Obstacles = {};
 
 /** Throws `PermissionDeniedError`, and `LogicalError` if the body is not a JSON object. */
 export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Question): Permit {
@@ -73,11 +83,26 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Q
     ? { asked: allowed, operation: recovers ? "recover" : operation, permissions: [] }
     : undefined;
   const sudo = authorization?.sudo ?? false;
-  const hasGates = authorization !== undefined && authorization.acl.gated.length > 0;
-  const needed = hasGates ? neededApproval(attempt, authorization, allowed) : undefined;
+  const { needed, emergency } = authorization === undefined ? FREE : obstaclesOf(attempt, authorization, allowed);
   return needed === undefined
-    ? { kind: "permitted", asked: allowed, sudo, showsKey }
+    ? { kind: "permitted", asked: allowed, sudo, showsKey, emergency }
     : { kind: "gated", asked: allowed, sudo, showsKey, ...needed };
+}
+
+/** Joins the gates of the policies with the protections of folders. An emergency passes no gate of a policy. */
+function obstaclesOf(attempt: Attempt, authorization: Authorization, asked: LogicalRequest): Obstacles {
+  const { state, bearer } = attempt;
+  const own = authorization.acl.gated.length > 0 ? neededApproval(attempt, authorization, asked) : undefined;
+  const protections = state.changes ? holdingProtections(attempt, authorization, asked) : undefined;
+  if (!protections?.length) return own === undefined ? FREE : { needed: own };
+  if (own === undefined && claimsEmergency(state.request))
+    return { emergency: emergencyOf(state.request, authorization, protections) };
+  const factors = factorsToAsk(present(bearer, "a protection holds a token"), protections);
+  const gate = present(
+    joinedGate([own?.gate, { ttlSeconds: APPROVAL_TTL_SECONDS, factors }]),
+    "a protection has a factor",
+  );
+  return { needed: { effect: [], prefix: "", ...own, gate } };
 }
 
 /** True if `bearer` could have done all that the request has done so far, without further approvals. */

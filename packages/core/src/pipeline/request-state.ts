@@ -6,6 +6,7 @@ import type { Revision, Transaction } from "@strongroom/storage";
 import type { Meter } from "../budgets/meter.ts";
 import type { WorkPacer } from "../budgets/work-pacer.ts";
 import type { BatchWrite } from "../endpoint/batch-writer.ts";
+import type { EmergencyPass } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import type { Target } from "../endpoint/target.ts";
@@ -38,6 +39,8 @@ export interface RequestState extends RoutedRequest {
   approval?: Approval | undefined;
   /** Set for a held call that runs in the transaction of its last approval. Its response is stored, and wrapped when it is fetched. */
   runsInApproval?: true;
+  /** Set if the request claims an emergency: the writes of the last run that have needed it. */
+  emergencies?: EmergencyPass[];
   /** True while the handler of a request runs that is not approved yet, and false afterwards; see `asksPolicies`. */
   isRehearsal?: boolean;
   /** Set if a membership with an end may have mattered: one of the token, or of a creator whose gates it meets. */

@@ -140,6 +140,6 @@ function systemContext(attempt: Attempt, target: SystemTarget): SystemContext {
     approvals: state.approvals,
     recordRead: (path, namespace) => state.trail.read(path, namespace),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),
-    others: target.declared?.needsNoRule && othersOf(attempt),
+    others: target.declared?.needsNoRule ? othersOf(attempt) : undefined,
   });
 }

@@ -5,7 +5,7 @@
 import { describeFactors, type Gate } from "@strongroom/policy";
 import { StrongroomError } from "@strongroom/runtime";
 
-type NamedRefusal = "hidden_mount" | "approval_required" | "no_approver";
+type NamedRefusal = "hidden_mount" | "approval_required" | "no_approver" | "protected_folder";
 
 /**
  * Thrown alike for a missing token, an unknown one, and one whose policies do not allow the request: without a valid

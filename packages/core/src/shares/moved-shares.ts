@@ -18,6 +18,7 @@ import type { Mounts } from "../mounts/mounts.ts";
 import { permissionIn } from "../policies/permission.ts";
 import type { PolicyStore } from "../policies/policy-store.ts";
 import { overlapping } from "../policies/reach.ts";
+import type { DirectWriters } from "./direct-writers.ts";
 import { isSameShare, type Share } from "./share-rows.ts";
 import { rulesOfRole } from "./share-rules.ts";
 import type { ShareStore } from "./share-store.ts";
@@ -132,13 +133,29 @@ export async function planShareMove(
   return async () => {
     const stay = `The shares and approvers of ${pathOfFolder(from)} have not moved. \`strongroom kv move -shares=only\` moves them.`;
     if (obstacles.some(({ holdsShares }) => holdsShares)) return [[...warnings, stay].join(" ")];
+    const direct = directWritersOf(services, tx, { from, to }, moving);
     for (const [index, share] of moving.entries()) {
       shares.delete(tx, share);
       shares.add(tx, present(arriving[index], "each share arrives"));
       await tx.pacer.step();
     }
+    for (const [folder, writers] of direct) shares.putDirectWriters(tx, { ...to, folder }, writers);
     return isBlind ? [...warnings, ...movedAlong({ from, to }, moving)] : warnings;
   };
+}
+
+/** Returns the direct writers that go along, by their new folder. One that is protected already keeps its own. */
+function directWritersOf(
+  { shares }: MoveServices,
+  tx: Transaction,
+  { from, to }: Ends,
+  moving: readonly Share[],
+): readonly (readonly [string, DirectWriters])[] {
+  return [...gatesOf(moving).keys()].flatMap((folder) => {
+    const moved = to.folder + folder.slice(from.folder.length);
+    const writers = shares.directWriters(tx, { ...from, folder });
+    return writers === undefined || shares.factors(tx, to.mount).has(moved) ? [] : [[moved, writers] as const];
+  });
 }
 
 /** Says which shares and approvers the secrets leave and meet, without a name of a holder. */

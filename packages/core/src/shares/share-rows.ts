@@ -5,6 +5,7 @@ import { JsonRow, type LogicalStorage, type Origin, refused } from "@strongroom/
 import type { ShareHolder } from "@strongroom/policy";
 import { folderPages } from "../common/pages.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
+import { directWritersPath } from "./direct-writers.ts";
 import type { Terms } from "./share-terms.ts";
 
 export interface Share extends Terms {
@@ -16,6 +17,8 @@ export interface Share extends Terms {
   readonly holder: ShareHolder;
   /** For a holder that is a policy: its incarnation. A later policy of that name does not have the share. */
   readonly incarnation?: number | undefined;
+  /** For an approver: the number of approvals that its folder needs, if it is not 1. The greatest of a folder counts. */
+  readonly approvals?: number | undefined;
   /** The end in the client's spelling. Terraform would take another spelling for a change. */
   readonly endText?: string | undefined;
   /** The indexes omit it. */
@@ -110,6 +113,9 @@ export function deleteShare(storage: Storage, share: Share): void {
     const shares = othersIn(storage, path, share);
     if (shares.length === 0 && path !== APPROVERS) storage.delete(path);
     else INDEX.write(storage, path, { shares });
+    const { mountUuid, folder } = share;
+    if (path === APPROVERS && !shares.some((each) => each.mountUuid === mountUuid && each.folder === folder))
+      storage.delete(directWritersPath(mountUuid, folder));
   }
   storage.delete(pathOf(share));
 }

@@ -3,7 +3,7 @@ import { type Capability, type Factor, ListFilter, mergeRules, type PathRule, Ru
 import type { Share } from "./share-rows.ts";
 import { lineageOf, pathOfFolder, type Section, type SharedFolder, sectionsOf, WRITES } from "./shared-folder.ts";
 
-/** The shares that a token has in one mount, with the approvers of that mount. */
+/** The shares that a token has in one mount, with the approvers of that mount if one of them is a proposer's. */
 export interface HeldShares {
   readonly mount: SharedFolder["mount"];
   readonly shares: readonly Share[];
@@ -11,7 +11,7 @@ export interface HeldShares {
 }
 
 const SETTINGS = "config";
-const APPROVAL_TTL_SECONDS = 86_400;
+export const APPROVAL_TTL_SECONDS = 86_400;
 /** Shows only the names that the token may open. */
 const FILTER = new ListFilter("{{ .path }}{{ .key }}", "");
 
@@ -28,7 +28,7 @@ export function rulesOfShares({ mount, shares, approvers }: HeldShares): readonl
     const place = { mount, folder };
     const held = around(folder);
     return held.flatMap((share) =>
-      share.role === "proposer" ? proposerRules(place, share, needed, held) : folderRules(place, share, needed),
+      share.role === "proposer" ? proposerRules(place, share, needed, held) : folderRules(place, share),
     );
   });
   // One share is enough to open the way through an enclosing folder.
@@ -52,7 +52,7 @@ export function rulesOfShares({ mount, shares, approvers }: HeldShares): readonl
   ];
 }
 
-export function mayWrite({ role }: Share): boolean {
+function mayWrite({ role }: Share): boolean {
   return role === "editor" || role === "proposer";
 }
 
@@ -67,7 +67,7 @@ export function factorsOf(mount: SharedFolder["mount"], approvers: readonly Shar
       groupNames: [],
       groupIds: ids("group"),
       entityIds: ids("entity"),
-      approvals: 1,
+      approvals: Math.max(...all.map(({ approvals = 1 }) => approvals)),
       capabilities: WRITES,
     });
   }
@@ -77,7 +77,7 @@ export function factorsOf(mount: SharedFolder["mount"], approvers: readonly Shar
 /** Returns the rules that any holder of a role has inside a folder. `prefix` leads to its namespace. */
 export function rulesOfRole(place: SharedFolder, role: Share["role"], prefix = ""): RuleSet {
   const share = { mountUuid: "", folder: place.folder, role, holder: { kind: "entity", id: "", name: "" } } as const;
-  return new RuleSet(mergeRules(folderRules(place, share, []).map((rule) => [prefix + rule.pattern, rule])));
+  return new RuleSet(mergeRules(folderRules(place, share).map((rule) => [prefix + rule.pattern, rule])));
 }
 
 /**
@@ -96,8 +96,9 @@ function proposerRules(
     "a proposer changes secrets only with an approval, and this folder has no approver: " +
     "ask its owner to name one with kv protect";
   return sectionsOf(place, "proposer").flatMap((section) => {
-    if (!section.hasValues) return isViewer ? [] : folderRules(place, share, [], [section]);
-    if (factors.length > 0) return folderRules(place, share, factors, [section]);
+    if (!section.hasValues) return isViewer ? [] : folderRules(place, share, [section]);
+    const gate = { ttlSeconds: APPROVAL_TTL_SECONDS, factors };
+    if (factors.length > 0) return folderRules(place, share, [section]).map((rule) => ({ ...rule, gate }));
     return { ...ruleOf(place.mount, share, `${section.path}*`, []), refusal };
   });
 }
@@ -105,10 +106,8 @@ function proposerRules(
 function folderRules(
   place: SharedFolder,
   share: Share,
-  factors: readonly Factor[],
   sections: readonly Section[] = sectionsOf(place, share.role),
 ): readonly PathRule[] {
-  const isGated = mayWrite(share) && factors.length > 0;
   return sections.map(({ path, operations, hasNames, parameters }) => ({
     ...ruleOf(place.mount, share, `${path}*`, hasNames ? [...operations, "scan"] : operations),
     // A scan ignores the rules of subfolders, so it comes with a filter.
@@ -120,7 +119,6 @@ function folderRules(
         ...Object.entries(parameters).map(([name, value]) => [name, [value]] as const),
       ]),
     }),
-    ...(isGated && { gate: { ttlSeconds: APPROVAL_TTL_SECONDS, factors } }),
   }));
 }
 

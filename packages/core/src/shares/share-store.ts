@@ -4,10 +4,25 @@
  */
 
 import { createHash } from "node:crypto";
-import { type CompiledAcl, mergeRules, type PathRule, RuleSet, type ShareHolder } from "@strongroom/policy";
+import {
+  type CompiledAcl,
+  type Factor,
+  mergeRules,
+  type PathRule,
+  RuleSet,
+  type ShareHolder,
+} from "@strongroom/policy";
 import type { Invalidation, Transaction } from "@strongroom/storage";
 import { noteEnd } from "../common/access-end.ts";
-import { Epochs, lineageEpochs, mountTableEpoch, raiseEpochs, type Stamp, sharesEpoch } from "../common/epochs.ts";
+import {
+  Epochs,
+  lineageEpochs,
+  mountEpoch,
+  mountTableEpoch,
+  raiseEpochs,
+  type Stamp,
+  sharesEpoch,
+} from "../common/epochs.ts";
 import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import type { Bounds } from "../identity/bounds.ts";
@@ -17,6 +32,7 @@ import type { Mounts } from "../mounts/mounts.ts";
 import { isOversized } from "../policies/policy-size.ts";
 import type { PolicyLife, ShareSource, ShareSubject } from "../policies/policy-store.ts";
 import { bytesOfReach, type Reach, reachOf } from "../policies/reach.ts";
+import { DIRECT_WRITERS_ROW, type DirectWriters, directWritersPath } from "./direct-writers.ts";
 import {
   approversIn,
   decodeShare,
@@ -29,7 +45,7 @@ import {
   sharesOf,
   writeShare,
 } from "./share-rows.ts";
-import { mayWrite, rulesOfShares } from "./share-rules.ts";
+import { factorsOf, rulesOfShares } from "./share-rules.ts";
 import { joinTerms, type PolicyBound, type Term, termsOf } from "./share-terms.ts";
 import { isFolder, lineageOf, type SharedFolder, whyUnshareable } from "./shared-folder.ts";
 
@@ -37,6 +53,8 @@ const CACHED_NAMESPACES = 4096;
 const CACHED_RULES = 200_000;
 /** For the limit of a tenant's token, a share counts like a policy of this length. */
 const CHARACTERS_OF_A_SHARE = 2048;
+
+const NO_FACTORS: ReadonlyMap<string, Factor> = new Map();
 
 interface ShareStoreParts {
   readonly rows: IdentityRows;
@@ -68,6 +86,7 @@ export class ShareStore implements ShareSource {
   readonly #parts: ShareStoreParts;
   readonly #known = new StateCache<Known>("epoch", CACHED_NAMESPACES);
   readonly #rules = new StateCache<RuleSet>("content", CACHED_RULES);
+  readonly #factors = new WeakMap<readonly Share[], ReadonlyMap<string, Factor>>();
   readonly #epochs = new Epochs();
 
   constructor(parts: ShareStoreParts) {
@@ -113,7 +132,7 @@ export class ShareStore implements ShareSource {
     const parts = [...Map.groupBy(all, ({ mountUuid }) => mountUuid)].flatMap(([uuid, shares]) => {
       const mount = mounts.enabled(uuid);
       if (mount === undefined || whyUnshareable({ mount, folder: "" }) !== undefined) return [];
-      const approvers = shares.some(mayWrite) ? (known.approvers?.get(uuid) ?? []) : [];
+      const approvers = shares.some(({ role }) => role === "proposer") ? (known.approvers?.get(uuid) ?? []) : [];
       return { mount, shares, approvers };
     });
     const [endMs] = all.flatMap((share) => share.endMs ?? []).sort((a, b) => a - b);
@@ -186,12 +205,30 @@ export class ShareStore implements ShareSource {
     return this.#knownIn(tx, namespaceOf(tx)).approvers?.get(entry.uuid) ?? [];
   }
 
+  /** Works like `approvers`, and returns the approval that each protected folder needs. */
+  factors(tx: Transaction, mount: SharedFolder["mount"]): ReadonlyMap<string, Factor> {
+    const approvers = this.#knownIn(tx, namespaceOf(tx)).approvers?.get(mount.entry.uuid);
+    return approvers ? this.#factors.getOrInsertComputed(approvers, () => factorsOf(mount, approvers)) : NO_FACTORS;
+  }
+
+  /** Undefined for a folder without protection, and for one that the migration has not reached. */
+  directWriters(tx: Transaction, { mount, folder }: SharedFolder): DirectWriters | undefined {
+    return DIRECT_WRITERS_ROW.readCached(this.#parts.rows.view(tx), directWritersPath(mount.entry.uuid, folder));
+  }
+
+  /** The folder must have an approver. */
+  putDirectWriters(tx: Transaction, { mount, folder }: SharedFolder, direct: DirectWriters): void {
+    DIRECT_WRITERS_ROW.write(this.#parts.rows.view(tx), directWritersPath(mount.entry.uuid, folder), direct);
+  }
+
   /** Throws `LogicalError` if the holder has too many. */
   put(tx: Transaction, share: Share): void {
     const { uuids } = this.#parts.mounts.table(tx, "write");
     const { entries } = this.#parts.mounts.all(tx, "read");
     writeShare(this.#parts.rows.view(tx), share, (uuid) => uuids.has(uuid) || entries.trashed(uuid) !== undefined);
-    raiseEpochs(tx, [sharesEpoch(namespaceOf(tx).id)]);
+    // A write that has seen no protection guards only its mount.
+    const writes = share.role === "approver" ? [mountEpoch(share.mountUuid)] : [];
+    raiseEpochs(tx, [sharesEpoch(namespaceOf(tx).id), ...writes]);
   }
 
   /** Works like `put`, but keeps the terms for which the holder has that share already. */

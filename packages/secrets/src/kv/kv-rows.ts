@@ -24,7 +24,7 @@ import { VersionTable } from "./version-table.ts";
 /** The mount's option that marks a mount tuned from version 1 to 2. */
 export const UPGRADED = "upgraded";
 
-const CONFIG = "config";
+export const CONFIG = "config";
 const VERSION_FORMAT = 1;
 
 /** True if a secret with or without versions lies below a folder. */

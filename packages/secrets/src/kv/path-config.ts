@@ -1,11 +1,24 @@
 /** `config`: the default settings of the mount's secrets. */
 import { definePath, formatDuration, type PathDefinition } from "@strongroom/logical";
-import { KvRows } from "./kv-rows.ts";
-import { checkMaxVersions } from "./retention.ts";
+import { DEFAULT_CONFIG, decodeConfig } from "./config.ts";
+import { CONFIG, KvRows } from "./kv-rows.ts";
+import { checkMaxVersions, keepsLess } from "./retention.ts";
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
   object: { noun: "settings" },
+  effect: {
+    changes({ storage, mount }, fields) {
+      const old = storage.decoded(CONFIG, decodeConfig) ?? DEFAULT_CONFIG;
+      const changed = {
+        ...old,
+        maxVersions: fields.get("max_versions") ?? old.maxVersions,
+        greaterMaxVersionsWins: fields.get("greater_max_versions_wins") ?? old.greaterMaxVersionsWins ?? false,
+        deleteVersionAfterSeconds: fields.get("delete_version_after") ?? old.deleteVersionAfterSeconds,
+      };
+      return keepsLess(old, changed) ? [{ name: mount.path }] : [];
+    },
+  },
   fields: {
     max_versions: {
       type: "int",

@@ -2,6 +2,7 @@
 
 import {
   type AffectedSecret,
+  type Change,
   checkBodyPath,
   definePath,
   type FieldSchemas,
@@ -85,6 +86,7 @@ function endpointOf<S extends typeof OPTIONS>(
       asksPolicies: true,
       names: (_context, given) => [{ path: sourceOf(pathOf(given), given as Fields<typeof OPTIONS>) }],
       touches: (context, given) => touchesOf(context, kind, pathOf(given), given as Fields<typeof OPTIONS>),
+      changes: (context, given) => changesOf(context, kind, pathOf(given), given as Fields<typeof OPTIONS>),
     },
     comparison: {
       source: (context, given) => versionsAt(context, kind, questionOf(pathOf(given), given as Fields<typeof OPTIONS>)),
@@ -184,6 +186,26 @@ function touchesOf(
     ...(target ? creation(target, key) : []),
     ...along,
   ];
+}
+
+/** A copy leaves its source as it is. A folder that moves takes its protections away from the old path. */
+function changesOf(
+  { mount, mountAt }: TouchContext,
+  kind: Transfer["kind"],
+  path: string,
+  given: Fields<typeof OPTIONS>,
+): readonly Change[] {
+  const isFolder = given.get("recursive") === true;
+  const [slash, rest] = isFolder ? ["/", "*"] : ["", ""];
+  const name = trimAround(given.get("destination") ?? "", "/") + slash;
+  const target = mountAt(name);
+  const arrival = target
+    ? [{ name, by: [touch(target, "create", "data", name.slice(target.path.length) + rest)] }]
+    : [];
+  if (kind === "copy") return arrival;
+  const source = isFolder ? folderOf(path) : path;
+  const ends = isFolder && given.get("leave_shares") !== true ? "all" : undefined;
+  return [...arrival, { name: mount.path + source, ends, by: [touch(mount, "delete", "metadata", source + rest)] }];
 }
 
 /** Finds the new name of each secret. Throws `LogicalError`. */

@@ -32,6 +32,15 @@ export function deletionTimeMs(config: KvConfig, metadata: KeyMetadata, fromMs: 
   return fromMs + seconds * 1000;
 }
 
+/** True if some secret may keep fewer versions under the `changed` settings, or keep them for a shorter time. */
+export function keepsLess(old: KvConfig, changed: KvConfig): boolean {
+  const kept = ({ maxVersions }: KvConfig): number => maxVersions || DEFAULT_MAX_VERSIONS;
+  const least = (config: KvConfig): number => (config.greaterMaxVersionsWins ? config.maxVersions : 0);
+  const [before, after] = [old.deleteVersionAfterSeconds, changed.deleteVersionAfterSeconds];
+  const expiresSooner = before < 0 ? after >= 0 : after > 0 && (before === 0 || after < before);
+  return kept(changed) < kept(old) || least(changed) < least(old) || expiresSooner;
+}
+
 /** Validates a client's setting. */
 export function checkMaxVersions(maxVersions: number): number {
   if (maxVersions < 0) throw new LogicalError("invalid_request", "max_versions cannot be negative");

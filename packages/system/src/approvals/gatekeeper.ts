@@ -11,6 +11,7 @@ import { storePathOf } from "../access/secret-names.ts";
 import { counted } from "./approval-metrics.ts";
 import { isBlind } from "./blind-write.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
+import { reportEmergency } from "./emergencies.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { secretCall, sentKeys } from "./held-secret.ts";
 import { heldWrite, isOutdated } from "./held-write.ts";
@@ -31,7 +32,14 @@ const PLACEHOLDER = {
   warnings: ["this token stood for a request that a gate holds, and only sys/wrapping/unwrap runs that"],
 } as const;
 
-export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, justification, finish };
+export const GATEKEEPER: Gatekeeper<CoreServices> = {
+  hold,
+  pass,
+  requireUnchanged,
+  justification,
+  finish,
+  reportEmergency,
+};
 
 export type HoldServices = RequestServices & InspectorServices & Pick<CoreServices, "standing" | "wrapper">;
 

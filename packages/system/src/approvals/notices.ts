@@ -77,12 +77,16 @@ function whyStopped(mandate: Mandate): string | undefined {
 
 /** The notice has no parameters of the request. */
 export function notify(requests: HeldRequests, request: HeldRequest, event: (typeof NOTICE_EVENTS)[number]): void {
-  const { view, home, nowMs } = requests;
-  if (!view.exists(WEBHOOK)) return;
   const title = request.subject.kind === "call" ? request.subject.secrets?.title : undefined;
-  const data = { namespace: home.path, ...summaryOf({ requests, request }), ...(title && { title }) };
-  const body = { type: `approval.${event}`, timestamp: formatTimestamp(nowMs), data };
-  NOTICE_ROW.write(view, `${NOTICES}${request.id}-${event}`, { body });
+  queueNotice(requests, request.id, event, () => ({ ...summaryOf({ requests, request }), ...(title && { title }) }));
+}
+
+/** Does nothing without a webhook. The owner of `id` deletes a notice that was never delivered. */
+export function queueNotice({ view, home, nowMs }: HeldRequests, id: string, event: string, data: () => object): void {
+  if (!view.exists(WEBHOOK)) return;
+  const timestamp = formatTimestamp(nowMs);
+  const body = { type: `approval.${event}`, timestamp, data: { namespace: home.path, ...data() } };
+  NOTICE_ROW.write(view, `${NOTICES}${id}-${event}`, { body });
 }
 
 /** Ends a request that has not run, and notifies the webhook. */

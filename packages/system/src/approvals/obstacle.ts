@@ -4,6 +4,7 @@ import { DEFAULT_JSON_LIMITS, type JsonNode, parseJson } from "@strongroom/logic
 import type { Factor } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import { policyCheckOf } from "../access/policy-body.ts";
+import { protectionFactors } from "../access/protected-request.ts";
 import { findRestore } from "../common/restore-row.ts";
 import { obstacleOfAccess } from "./access.ts";
 import { awaitedOf } from "./awaited-people.ts";
@@ -78,7 +79,12 @@ export function changedGate({ requests }: FoundRequest, missing: readonly Factor
 function currentFactors({ services, systems, context }: Inspector, { path, operation }: HeldCall): readonly Factor[] {
   const { acl, asked } = policyCheckOf(services, systems, context.transaction, { token: context.token, path });
   const { reason } = acl.check({ ...asked, operation });
-  return reason.type === "approval" ? reason.gate.factors : [];
+  const protections = protectionFactors(services, systems, context.transaction, {
+    token: context.token,
+    path,
+    operation,
+  });
+  return [...(reason.type === "approval" ? reason.gate.factors : []), ...protections];
 }
 
 export function obstacleOfWrite(write: HeldWrite): string | undefined {

@@ -26,6 +26,7 @@ import {
   storeApproval,
   withApproval,
 } from "./decisions.ts";
+import { emergenciesFor } from "./emergencies.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
 import { applyApproved, isReadyToApply, prepareApproved } from "./last-approval.ts";
@@ -255,10 +256,12 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
           const waits = (request: HeldRequest, { outdated, state }: JsonMembers): boolean =>
             requests.identityOf(request.requesterId) !== undefined &&
             (outdated === true || (state === "pending" && !requests.hasApproval(request, entity.id)));
+          const emergencies = after === "" ? await emergenciesFor(requests, identity) : [];
+          const told = emergencies.length > 0 && { emergencies };
           const page: JsonMembers[] = [];
           let last = after;
           for (const position of queue.filter((each) => each > after)) {
-            if (page.length === limit) return { kind: "data", data: { requests: page, next: last } };
+            if (page.length === limit) return { kind: "data", data: { requests: page, next: last, ...told } };
             await pacer.step(STEPS_OF_A_REQUEST);
             last = position;
             const request = requests.get(idAt(position));
@@ -267,12 +270,14 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
             if (fields.get("all") || waits(request, body))
               page.push({ ...body, ...(await prospects(inspector, { requests, request })) });
           }
-          return { kind: "data", data: { requests: page, next: "" } };
+          return { kind: "data", data: { requests: page, next: "", ...told } };
         },
       },
     },
     synopsis: "The requests that wait for the client's approval, or its own.",
-    description: "The oldest comes first. It needs no rule of its own.",
+    description:
+      "The oldest comes first. It needs no rule of its own. The first page also has the emergencies of the last seven days, in which " +
+      "a client has passed a protection that this one approves for.",
   });
 }
 

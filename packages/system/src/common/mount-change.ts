@@ -3,7 +3,16 @@
 import { namespaceOf } from "@strongroom/core/common";
 import { AUTH_PREFIX, isAuthMount, type MountEntry, type MountTableState, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import type { NamespaceStore } from "@strongroom/core/namespaces";
-import { invalid, isMountPath, LogicalError, type Operation, refused, type Touch } from "@strongroom/logical";
+import {
+  type Change,
+  invalid,
+  isMountPath,
+  LogicalError,
+  type Operation,
+  refused,
+  type Touch,
+  type TouchContext,
+} from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
 export type MountCategory = "secret" | "auth";
@@ -120,4 +129,9 @@ function checkFree(mounts: readonly MountEntry[], at: string): void {
     const shown = isAuthMount(conflict) ? conflict.path.slice(AUTH_PREFIX.length) : conflict.path;
     throw refused(`path is already in use at ${shown}`);
   }
+}
+
+/** Declares that a request takes the secrets of a mount away from its path, with their protections. */
+export function endOfMount({ mountAt }: TouchContext, path: string): readonly Change[] {
+  return mountAt(path)?.path === path ? [{ name: path, ends: "all" }] : [];
 }

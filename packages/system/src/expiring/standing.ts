@@ -1,11 +1,17 @@
 /** `sys/standing`: lists, stops and deletes links, webhooks and references, also in a locked namespace below the request's. */
 import { isBehindSeal, type Namespace, namespaceOf } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemPath,
+  type SystemTouchContext,
+} from "@strongroom/core/endpoint";
+import { findMount } from "@strongroom/core/mounts";
 import type { Standing } from "@strongroom/core/standing";
 import { formatTimestamp, type JsonValue, refused, type StandingOwner, withWarnings } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
-type Services = Pick<CoreServices, "namespaces" | "standing">;
+type Services = Pick<CoreServices, "mounts" | "namespaces" | "standing">;
 type Change = (tx: Transaction, namespace: Namespace, path: string) => boolean;
 
 export function standingPaths(services: Services): readonly SystemPath[] {
@@ -46,12 +52,25 @@ function listPath({ namespaces, standing }: Services): SystemPath {
   });
 }
 
-function changePath({ namespaces }: Services, verb: string, summary: string, change: Change): SystemPath {
+/** A rotation or a reference belongs to the secret in its path. A link may belong to any folder of its mount. */
+function changesOf({ mounts, namespaces }: Services, { transaction: tx }: SystemTouchContext, given: string) {
+  const { namespace, path } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), given);
+  const mount = findMount(mounts.all(tx, "read").of(namespace.id), path);
+  if (mount === undefined) return [];
+  const below = path.slice(mount.entry.path.length);
+  const name = mount.backend.route(below)?.captures.get("path") ?? "";
+  return [{ name: given.slice(0, given.length - below.length) + name }];
+}
+
+function changePath(services: Services, verb: string, summary: string, change: Change): SystemPath {
+  const { namespaces } = services;
   return defineSystemPath({
     pattern: `standing/${verb}`,
     effect: {
       class: "lock",
       touches: (_context, fields) => [{ operation: verb === "delete" ? "delete" : "update", path: fields.get("path") }],
+      // Stopping only ends its owner's access, which must not wait.
+      changes: (context, fields) => (verb === "delete" ? changesOf(services, context, fields.get("path")) : []),
     },
     access: "sudo",
     fields: {

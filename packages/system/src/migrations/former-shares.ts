@@ -5,6 +5,7 @@ import { defineSystemPath, type SystemContext, type SystemPath } from "@strongro
 import { type Share, whyUnshareable } from "@strongroom/core/shares";
 import { canonicalPolicyName, LogicalError, refused } from "@strongroom/logical";
 import type { ShareHolder } from "@strongroom/policy";
+import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
 import type { Review } from "../access/review.ts";
 import { HeldRequests } from "../approvals/held-requests.ts";
 import { VersionedPolicy } from "../policies/policy-history.ts";
@@ -22,6 +23,7 @@ import {
 } from "./former-share.ts";
 import type { MigrationServices } from "./migration.ts";
 import { SHARE_UNCONVERTED } from "./migration-conditions.ts";
+import { writingPolicies } from "./protections.ts";
 
 export type Conversion = Pick<Review, "tx" | "nowMs"> & { readonly services: MigrationServices };
 
@@ -76,6 +78,13 @@ export function formerSharesPath(services: MigrationServices): SystemPath {
           const [conversion, former] = open(context, fields.get("name"));
           const origin = context.origin("sudo");
           const shares = (await sharesFor(conversion, former)).map((share) => ({ ...share, origin }));
+          const place = former.role === "approver" ? folderAt(conversion, former.folder) : undefined;
+          const isCurrent = clusterVersionOf(conversion.tx) >= VERSION_OF.protections;
+          // The migration of protections has run before this one existed.
+          if (place && isCurrent && !services.shares.factors(conversion.tx, place.mount).has(place.folder)) {
+            const writers = await writingPolicies(conversion, place);
+            services.shares.putDirectWriters(conversion.tx, place, { writers, isUnreviewed: true });
+          }
           if (await convert(conversion, former, shares)) return releaseApprovers(conversion, former);
           noteFormerShare(conversion, { name: former.policy.name, reason: STILL_NAMED });
           return { kind: "empty", warnings: [`The approver is stored, but the policy stays, because ${STILL_NAMED}.`] };

@@ -1,8 +1,16 @@
 /** Converts the shares of release 0.5.0 into rows. One by which a holder may gain stays a policy. */
 import { namespaceOf } from "@strongroom/core/common";
-import { factorsOf, type Share, sectionsOf } from "@strongroom/core/shares";
+import { type Share, sectionsOf } from "@strongroom/core/shares";
 import { flatMapPaced, LogicalError, refused } from "@strongroom/logical";
-import { compileAcl, type Factor, gainsWithin, type Policy, ROOT_POLICY } from "@strongroom/policy";
+import {
+  type CompiledAcl,
+  compileAcl,
+  type Factor,
+  type Gain,
+  gainsWithin,
+  type Policy,
+  ROOT_POLICY,
+} from "@strongroom/policy";
 import { type Holder, visitHolders } from "../access/holders.ts";
 import { authMountsOf } from "../access/login-names.ts";
 import { pacerOfAcl, type Review, reviewOf } from "../access/review.ts";
@@ -132,7 +140,7 @@ async function gainOf(
   await tx.pacer.step(names.length);
   if (compared.has(key)) return undefined;
   compared.add(key);
-  const factors = [...factorsOf(place.mount, services.shares.approvers(tx, place.mount)).values()];
+  const factors = [...services.shares.factors(tx, place.mount).values()];
   const policies = stored.map((policy) =>
     policy.name.startsWith(FORMER_PREFIX) ? withApprovers(policy, factors) : policy,
   );
@@ -154,11 +162,20 @@ async function gainOf(
     ...inside,
     ...outside.map(({ pattern }) => ({ pattern, operations: ["list", "scan"] as const })),
   ]) {
-    const [gain] = await gainsWithin(acls, extent, pacer);
+    const gain = (await gainsWithin(acls, extent, pacer)).find((each) => !staysHeld(acls, each, factors));
     if (gain !== undefined)
       return `${gain.operation} ${JSON.stringify(gain.path)}${gain.wasGated ? " without approval" : ""}`;
   }
   return undefined;
+}
+
+/** True if only a share allows the write afterwards, and the protections that then hold it were all of its gate. */
+function staysHeld(acls: Record<"before" | "after", CompiledAcl>, gain: Gain, protections: readonly Factor[]): boolean {
+  const { reason } = acls.before.check(gain);
+  if (!gain.wasGated || reason.type !== "approval") return false;
+  const isProtection = ({ name, entityIds }: Factor): boolean =>
+    entityIds !== undefined && protections.some((each) => each.name === name);
+  return reason.gate.factors.every(isProtection) && acls.after.check(gain).rules.some(({ share }) => share);
 }
 
 /** The gates of a former share name the groups of approvers that are rows by now. */

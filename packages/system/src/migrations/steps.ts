@@ -7,6 +7,7 @@ import { hasCompleteJobIndex, JOB_INDEX, markJobIndexComplete } from "./job-inde
 import { lastStepAt, type Migration } from "./migration.ts";
 import { MOUNT_TABLE } from "./mount-table.ts";
 import { ProgressRows } from "./progress-rows.ts";
+import { PROTECTIONS } from "./protections.ts";
 import { SHARES } from "./share-conversion.ts";
 
 /** Rows store positions in this list, so a new step goes to its end, and none is ever removed. */
@@ -15,6 +16,7 @@ export const MIGRATIONS: readonly Migration[] = [
   MOUNT_TABLE, // 2
   ALIAS_SPELLINGS, // 3
   SHARES, // 4
+  PROTECTIONS, // 5
 ];
 
 /** Records that a new cluster has no old rows. */

@@ -22,6 +22,7 @@ import { chosenId } from "../common/chosen-id.ts";
 import {
   checkOutsideChildren,
   checkReserved,
+  endOfMount,
   type MountCategory,
   mountPathOf,
   otherSpelling,
@@ -78,6 +79,8 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
       class: auth ? "access" : "setting",
       sharesRows: "one row holds all mounts",
       touches: (_context, fields, operation) => otherSpelling(category, fields.get("path"), operation),
+      changes: (context, fields, operation) =>
+        operation === "delete" ? endOfMount(context, mountPathOf(category, fields.get("path"))) : [],
     },
     trash: trashedMountKind(services, category),
     comparison: { dependsOn: { delete: ["uuid"] } },

@@ -11,6 +11,7 @@ import { invalid } from "@strongroom/logical";
 import {
   checkOutsideChildren,
   checkReserved,
+  endOfMount,
   type MountCategory,
   mountPathOf,
   withMountMoved,
@@ -25,7 +26,11 @@ export function remountPath(
   const { mounts, namespaces } = services;
   return defineSystemPath({
     pattern: "remount",
-    effect: "setting",
+    effect: {
+      class: "setting",
+      // Another engine could then serve the programs that read the old path.
+      changes: (context, fields) => endOfMount(context, placeOf(fields.get("from")).path),
+    },
     access: "sudo",
     reply: "top-level",
     fields: {

@@ -38,7 +38,13 @@ export function namespacePath(
   return defineSystemPath({
     pattern: "namespaces/*path",
     object: { noun: "namespace", list: "namespaces" },
-    effect: "access",
+    effect: {
+      class: "access",
+      changes({ transaction }, fields, operation) {
+        const name = operation === "delete" ? nameOf(fields.get("path")) : undefined;
+        return name && childNamed(services, transaction, name) ? [{ name: `${name}/`, ends: "all" }] : [];
+      },
+    },
     trash: trashedNamespaceKind(services, onRestore),
     names: { path: withoutTrailingSlash },
     access: "policy",

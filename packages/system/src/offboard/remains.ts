@@ -69,7 +69,7 @@ async function reportFolders(run: Offboarding, { client: { namespace }, entity }
   );
   for (const folder of folders)
     run.report.warnings.add(
-      `The folder ${run.report.pathOf(namespace, folder)} is left without an approver: name one with \`strongroom kv protect\`.`,
+      `The folder ${run.report.pathOf(namespace, folder)} is left without an approver: name one with \`strongroom kv protect -emergency=REASON\`.`,
     );
 }
 

@@ -14,9 +14,11 @@ import {
   type AclQuery,
   type CompiledAcl,
   type Decision,
+  describeFactors,
   type Explanation,
   explain,
   explainOpen,
+  type Factor,
 } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { withOpenOperations } from "../access/open-paths.ts";
@@ -29,6 +31,7 @@ import {
   tokenOfAccessor,
   tokenOfId,
 } from "../access/policy-body.ts";
+import { protectionFactors } from "../access/protected-request.ts";
 import { namedSecret, nameOfPath, storePathOf } from "../access/secret-names.ts";
 import { TOKEN_TEXT } from "../common/named-token.ts";
 
@@ -36,7 +39,7 @@ const WITHHELD =
   "its entity may do that, but the token has only its named policies: name a further one, or create it with no_identity_policies=false";
 
 export function policiesExplainPath(
-  services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">,
+  services: Pick<CoreServices, "budgets" | "identities" | "mounts" | "namespaces" | "policies" | "shares" | "tokens">,
   systems: () => readonly SystemBackend[],
 ): SystemPath {
   const { policies, tokens, namespaces } = services;
@@ -97,6 +100,7 @@ export function policiesExplainPath(
                 : tokenOfId(services, transaction, id, context.nowMs);
           }
           const parameters = fields.get("parameters");
+          const body = parameters?.isObject() ? parameters : undefined;
           const wrapTtlSeconds = fields.get("wrap_ttl");
           const given = pathOf(fields.get("path"));
           const operation = operationOf(fields.get("operation"));
@@ -110,12 +114,9 @@ export function policiesExplainPath(
           const query: AclQuery = {
             ...asked,
             operation,
-            effect:
-              asker.gated.length === 0
-                ? []
-                : effect(operation, { body: parameters?.isObject() ? parameters : undefined, query: new Map() }),
+            effect: asker.gated.length === 0 ? [] : effect(operation, { body, query: new Map() }),
             sudo: asked.sudo === true || fields.get("sudo"),
-            ...(parameters?.isObject() === true ? { parameters } : undefined),
+            ...(body && { parameters: body }),
             ...(wrapTtlSeconds === undefined ? undefined : { wrapTtlSeconds }),
           };
           const home = present(namespaces.tree(transaction, "read").ownerOf(token), "a valid token has a namespace");
@@ -128,8 +129,10 @@ export function policiesExplainPath(
             await pacer.step(policy.length);
             mayReadAll &&= mayRead(reader, policy);
           }
+          const protections = () =>
+            protectionFactors(services, systems(), transaction, { token, path, operation, body });
           const explanation = takesPolicy(target, sentAs(operation))
-            ? explain(asker, query, mayReadAll)
+            ? underProtections(explain(asker, query, mayReadAll), query, protections)
             : explainOpen(asker, query);
           await pacer.step(path.length);
           const granted = withOpenOperations(explanation.granted, target);
@@ -151,6 +154,15 @@ export function policiesExplainPath(
       "shown to clients that may read every policy of the token in question; all others get the decision, what is granted on " +
       "the path, and a rule that would grant the rest.",
   });
+}
+
+/** A protection holds a request that the policies allow. */
+function underProtections(explanation: Explanation, query: AclQuery, factorsOf: () => readonly Factor[]): Explanation {
+  const factors = explanation.outcome === "denied" ? [] : factorsOf();
+  if (factors.length === 0) return explanation;
+  const what = `${query.operation} on ${JSON.stringify(query.path)}`;
+  const text = `${what} is allowed only with approval: a protection requires ${describeFactors(factors)}`;
+  return { ...explanation, outcome: "denied", reason: "approval", text };
 }
 
 /** `withEntity` decides as if the token had the grants of its entity. */

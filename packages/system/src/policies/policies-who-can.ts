@@ -28,6 +28,7 @@ import type { Holder } from "../access/holders.ts";
 import { PathQuestion } from "../access/path-question.ts";
 import { PatternQuestion } from "../access/pattern-question.ts";
 import { ASKED_OPERATIONS, locatePath, sentAs } from "../access/policy-body.ts";
+import { ProtectedAccess } from "../access/protected-access.ts";
 import { queuedReview, type ReviewServices } from "../access/review.ts";
 import { namedSecret } from "../access/secret-names.ts";
 import { hasWildcards, reachedParts } from "../access/standing-holders.ts";
@@ -214,10 +215,11 @@ function inquiryOf(
   const access = new HolderAccess(review, namespace, question);
   const place = list.placeOf(namespace);
   const twins = question instanceof PatternQuestion && new TwinGates({ review, systems, list }, namespace, question);
+  const protections = new ProtectedAccess(review, namespace, { path, operation });
   const ofHolder = async (holder: Holder): Promise<Answer | undefined> => {
     const plain = await access.of(holder);
     if (plain === undefined) return undefined;
-    const found = twins ? await twins.added(holder, plain) : plain;
+    const found = protections.added(holder, twins ? await twins.added(holder, plain) : plain);
     const rules = found.rules.map((rule) => ({
       ...rule,
       from: sourceOf(holder, rule),

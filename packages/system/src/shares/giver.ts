@@ -12,9 +12,10 @@ import {
   rulesOfRole,
   type Share,
   type SharedFolder,
+  sectionsOf,
   type Term,
 } from "@strongroom/core/shares";
-import { denied, type Origin } from "@strongroom/logical";
+import { denied, type Origin, type Touch } from "@strongroom/logical";
 import { includesGate } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import type { Named } from "./named-share.ts";
@@ -64,6 +65,13 @@ export async function requireGiver(
     return givenWith(context.origin(), []);
   const needs = context.sudo && !(await lackingFor(lasting, true)) ? "sudo" : "memberships";
   return givenWith(context.origin(lasting === identity ? undefined : needs), expiring);
+}
+
+/** A client meets its own gates on all that it gives. */
+export function touchesOfShare(given: SharedFolder & Pick<Share, "role">): readonly Touch[] {
+  return sectionsOf(given, given.role).flatMap(({ path, operations }) =>
+    operations.map((operation) => ({ operation, path: `${path}*` })),
+  );
 }
 
 /** A write that replaces a role needs the right to delete that one. Throws `LogicalError` permission_denied. */

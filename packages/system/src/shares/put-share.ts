@@ -1,7 +1,16 @@
 /** Writes a share. No giver shortens what the holder has from another, unless the request asks for an earlier end. */
 
 import type { SystemContext } from "@strongroom/core/endpoint";
-import { joinTerms, keysRoute, type Share, type Term, termsOf, whyUnshareable } from "@strongroom/core/shares";
+import {
+  isSameShare,
+  joinTerms,
+  keysRoute,
+  protectionAt,
+  type Share,
+  type Term,
+  termsOf,
+  whyUnshareable,
+} from "@strongroom/core/shares";
 import { formatTimestamp, invalid, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
 import type { ReviewServices } from "../access/review.ts";
@@ -65,10 +74,15 @@ export async function storeShare(
   for (const each of new Set(replaced.map((share) => share.role)))
     await requireRemoval(services, context, { ...named, role: each }, holder);
 
-  for (const each of [...stored, ...replaced]) services.shares.delete(tx, each);
+  const protection = role === "approver" ? protectionAt(services, tx, named) : undefined;
+  const approvals = protection?.factor.approvals === 1 ? undefined : protection?.factor.approvals;
   const incarnation = kind === "policy" ? services.policies.lifeOf(tx, id)?.incarnation : undefined;
   const share: Share = { mountUuid: mount.entry.uuid, folder, role, holder: { kind, id, name }, incarnation, origin };
-  services.shares.put(tx, { ...share, ...terms, endText });
+  // The row of the direct writers would go with the last approver, so the new share comes first.
+  services.shares.put(tx, { ...share, ...terms, endText, approvals });
+  for (const each of [...stored, ...replaced]) if (!isSameShare(each, share)) services.shares.delete(tx, each);
+  if (role === "approver" && protection === undefined && clusterVersionOf(tx) >= VERSION_OF.protections)
+    services.shares.putDirectWriters(tx, named, { writers: [] });
   return withWarnings({ kind: "empty" }, endWarnings(terms, askedMs));
 }
 

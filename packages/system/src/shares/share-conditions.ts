@@ -4,7 +4,6 @@ import { inNamespaceAsync, namespaceOf } from "@strongroom/core/common";
 import type { ConditionSource } from "@strongroom/core/endpoint";
 import { openNamespaces } from "@strongroom/core/expiring";
 import type { Entity } from "@strongroom/core/identity";
-import { factorsOf } from "@strongroom/core/shares";
 import type { Factor } from "@strongroom/policy";
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 import { authMountsOf } from "../access/login-names.ts";
@@ -16,8 +15,8 @@ export const APPROVER_MISSING: ConditionKind = defineCondition({
   name: "approver_missing",
   severity: "warning",
   scope: "cluster",
-  summary: "Protected folders have no approver who can log in, so the changes of their editors wait for nobody.",
-  remedy: "Name another one with `strongroom kv protect SUBJECT APPROVER`, or run `strongroom kv unprotect SUBJECT`.",
+  summary: "Protected folders have no approver who can log in, so their changes wait for nobody.",
+  remedy: "Name another one with a token that has `sudo`: `strongroom kv protect -emergency=REASON SUBJECT APPROVER`.",
 });
 
 export function approverConditions(services: ReviewServices): ConditionSource {
@@ -40,7 +39,7 @@ export async function foldersWithoutApprover(scope: Scope, leaverId?: string): P
   };
   const canApprove = ({ id, disabled, aliases }: Entity) => id !== leaverId && !disabled && aliases.some(hasUser);
   for (const { mount } of foldersBelow(scope, "")) {
-    for (const [folder, factor] of factorsOf(mount, services.shares.approvers(tx, mount))) {
+    for (const [folder, factor] of services.shares.factors(tx, mount)) {
       if (leaverId !== undefined && !(await hasPerson(scope, factor, ({ id }) => id === leaverId))) continue;
       if (!(await hasPerson(scope, factor, canApprove))) folders.push(mount.entry.path + folder);
     }

@@ -17,7 +17,11 @@ const reads = async (name = "a/x") =>
   (await world.code("read", `secret/data/${name}`, { token: world.tokenOf("ann") })) === "ok";
 const move = async (to: string, token?: string) =>
   JSON.stringify(
-    await world.call("update", "secret/move/a", { body: { destination: `secret/${to}`, recursive: true }, token }),
+    await world.call("update", "secret/move/a", {
+      body: { destination: `secret/${to}`, recursive: true },
+      token,
+      headers: { "strongroom-emergency": ["no approver is asked here"] },
+    }),
   );
 
 /** Returns the token of max, who may do everything for a minute. */

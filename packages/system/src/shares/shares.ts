@@ -1,7 +1,7 @@
 /** `sys/shares/FOLDER/ROLE:HOLDER`: the folder comes first, so that one rule can let a team lead share it. */
 
 import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { escapedPolicies, judgeMove, lastingAcl, type SharedFolder, sectionsOf } from "@strongroom/core/shares";
+import { escapedPolicies, judgeMove, lastingAcl, type SharedFolder } from "@strongroom/core/shares";
 import {
   type Fields,
   invalidField,
@@ -15,12 +15,15 @@ import type { ReviewServices } from "../access/review.ts";
 import { expiryOf, SETTING_FIELDS } from "../policies/policy-settings.ts";
 import { applicationShares, connectApplication, endApplication } from "./application.ts";
 import { type CredentialWish, credentialTouch } from "./application-credential.ts";
-import { requireGiver, requireOtherNames } from "./giver.ts";
+import { requireGiver, requireOtherNames, touchesOfShare } from "./giver.ts";
 import { lookUp, type Named, namedBy, noHolder, requireNamed } from "./named-share.ts";
+import { changeOfShare } from "./protection-change.ts";
+import { protectionList } from "./protection-list.ts";
 import { putShare } from "./put-share.ts";
 import { approverConditions } from "./share-conditions.ts";
 import { type CurrentHolder, type Scope, searchHolder } from "./share-holders.ts";
 import { folderAt, holderBody, shareBody, shareList } from "./share-list.ts";
+import { unprotectedInputs } from "./unprotected-inputs.ts";
 
 const CREDENTIALS = ["token", "approle", "kubernetes", "github", "gitlab"] as const;
 
@@ -66,6 +69,12 @@ const FIELDS = {
       "For a list: also return the holder that this name stands for, as found. It also takes application:NAME.",
     default: "",
   },
+  inputs: {
+    type: "bool",
+    description:
+      "For a list: also return the unprotected folders that the consumers of this one read, as unprotected_inputs.",
+    default: false,
+  },
   destination: {
     type: "string",
     meaning: "folder",
@@ -89,6 +98,8 @@ export function sharesPath(services: ReviewServices): SystemPath {
         ...touchesOf(namedBy(scopeOf(context), fields.get("path")), operation),
         ...(fields.get("credential") === "" ? [] : [credentialTouch(credentialOf(fields))]),
       ],
+      changes: (context, fields, operation) =>
+        changeOfShare(scopeOf(context), namedBy(scopeOf(context), fields.get("path")), operation),
     },
     access: "policy",
     returnsSecrets: ["role_id", "secret_id"],
@@ -180,6 +191,11 @@ async function listShares(
   const data = {
     ...(await shareList(scope, fields.get("path"))),
     credentials: CREDENTIALS,
+    ...(await protectionList(scope, from)),
+    ...(from &&
+      fields.get("inputs") && {
+        unprotected_inputs: await unprotectedInputs(scope, from, { acl: mover(), nowMs: context.nowMs }),
+      }),
     // The command of 0.7.0 sends `merge` only to a server that has this member.
     former_approvers: [],
     ...(holder && {
@@ -220,10 +236,7 @@ function credentialOf(fields: Fields<typeof FIELDS>): CredentialWish {
   return { kind, subject, authPath: fields.get("auth_path") || kind, ttlSeconds: fields.get("ttl") ?? 0 };
 }
 
-/** A client meets its own gates on all that it gives. */
 function touchesOf(named: Named | undefined, asked: Operation): readonly Touch[] {
   const gives = asked === "update" || (asked === "delete" && named?.role === "approver");
-  return (named && gives ? sectionsOf(named, named.role) : []).flatMap(({ path, operations }) =>
-    operations.map((operation) => ({ operation, path: `${path}*` })),
-  );
+  return named && gives ? touchesOfShare(named) : [];
 }

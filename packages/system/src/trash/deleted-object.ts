@@ -10,7 +10,7 @@ import {
 } from "@strongroom/core/endpoint";
 import type { Mount } from "@strongroom/core/mounts";
 import { newestFirst, type TrashEntry } from "@strongroom/core/trash";
-import { LogicalError, type Operation, type TrashRule, trashRuleOf } from "@strongroom/logical";
+import { type Change, LogicalError, type Operation, type TrashRule, trashRuleOf } from "@strongroom/logical";
 import type { AclQuery } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 
@@ -97,6 +97,12 @@ export function creationsOf(scope: TrashScope, object: DeletedObject): readonly 
     const operation = target?.match?.route.operations.create === undefined ? "update" : "create";
     return { ...aclPathOf(target, path, (mount) => services.mounts.storage(tx, mount)), operation };
   });
+}
+
+/** Returns the secrets that change if an object returns or is erased. One that names none, such as a link, may change any. */
+export function changesOf(object: DeletedObject): readonly Change[] {
+  if (object.owner !== "engine" || object.isMountTrashed) return [];
+  return [{ name: object.mountPath + (object.entry.captures["path"] ?? "") }];
 }
 
 /** A path names an object of the mount that is there now, and of those that were there before they went to the trash. */

@@ -10,7 +10,7 @@ import type { CoreJobKind } from "@strongroom/core/jobs";
 import { deletedRows, TRASH_FOLDER, trashEntryIn, valueOfContents } from "@strongroom/core/trash";
 import { refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import { candidateIds, deletedAt, deletedObject } from "./deleted-object.ts";
+import { candidateIds, changesOf, deletedAt, deletedObject } from "./deleted-object.ts";
 import { entryBody } from "./entry-body.ts";
 import { DELETED_PATH } from "./trash-list.ts";
 import { ENTRY_ID } from "./trash-restore.ts";
@@ -23,7 +23,13 @@ export function trashPurgePath(services: Services, systems: () => readonly Syste
   return defineSystemPath({
     pattern: "trash/purge/*path",
     access: "sudo",
-    effect: "deletion",
+    effect: {
+      class: "deletion",
+      changes: ({ transaction: tx }, fields) =>
+        deletedAt({ services, systems: systems(), tx }, fields.get("path"), { id: fields.get("id"), nowMs: 0 }).flatMap(
+          changesOf,
+        ),
+    },
     withoutTrash: "It empties the trash.",
     mountedPath: "path",
     appliesOnApproval: "secrets",

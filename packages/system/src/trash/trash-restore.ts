@@ -24,7 +24,14 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { pathInSys } from "../mounts/trashed-mount.ts";
-import { candidateIds, creationsOf, type DeletedObject, deletedAt, type TrashScope } from "./deleted-object.ts";
+import {
+  candidateIds,
+  changesOf,
+  creationsOf,
+  type DeletedObject,
+  deletedAt,
+  type TrashScope,
+} from "./deleted-object.ts";
 import { entryBody } from "./entry-body.ts";
 import { DELETED_PATH, restorableTest } from "./trash-list.ts";
 
@@ -75,6 +82,12 @@ export function trashRestorePath(services: Services, systems: () => readonly Sys
       class: "access",
       asksPolicies: true,
       touches: ({ transaction: tx }, fields) => touches({ services, systems: systems(), tx }, fields),
+      changes({ transaction: tx }, fields) {
+        const scope = { services, systems: systems(), tx };
+        return deletedAt(scope, fields.get("path"), { id: fields.get("id"), nowMs: 0 }).flatMap((object) =>
+          changesOf(object).map((change) => ({ ...change, by: creationsOf(scope, object) })),
+        );
+      },
     },
     source: (tx, fields) => candidateIds({ services, systems: systems(), tx }, fields.get("path"), fields.get("id")),
     operations: {

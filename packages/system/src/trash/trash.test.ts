@@ -233,8 +233,8 @@ describe("a client", () => {
     await world.policy("approve", { "sys/control-group/authorize": "update" });
     const [ann, bob] = [await world.person("ann"), await world.person("bob", ["approve"])];
     await world.put("prod/key");
-    for (const share of ["editor:ann", "approver:bob"]) await world.write(`sys/shares/secret/prod/${share}`);
     await remove("secret/metadata/prod/key");
+    for (const share of ["editor:ann", "approver:bob"]) await world.write(`sys/shares/secret/prod/${share}`);
     const options = { token: ann.token, wrapTtlSeconds: 600 };
     const held = await world.call("update", "sys/trash/restore/secret/metadata/prod/key", options);
     const body = { accessor: held.kind === "data" && held.wrap?.accessor };

@@ -8,7 +8,16 @@ import { looserSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Item, strings } from "./kind.ts";
 import type { LocalGrants } from "./local-grants.ts";
-import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, GROUPS, MEMBER_FIELDS, POLICY, SHARES } from "./system-kinds.ts";
+import {
+  AUTH_MOUNTS,
+  ENFORCEMENTS,
+  ENTITIES,
+  GROUPS,
+  MEMBER_FIELDS,
+  POLICY,
+  PROTECTIONS,
+  SHARES,
+} from "./system-kinds.ts";
 
 /** The paths that say who has which access in a namespace, which is the group. */
 const ACCESS_RULES = /^(.*?)(?:sys\/(?:auth$|policies\/(?:acl|egp|rgp))|identity\/(?:entity|group|mfa))/;
@@ -126,21 +135,14 @@ export class AccessCheck {
   }
 
   /** Why a share must not be written. It names its holder, who may be another one here. */
-  async objectionToShare({ kind, namespace, body }: Item): Promise<string | undefined> {
-    if (kind !== SHARES) return undefined;
-    const { holder, folder, role } = body as { holder: { kind: string; id: string }; folder: string; role: string };
-    const pathOf = (type: string, id: string): string =>
-      type === "policy" ? policyPath(namespace, id) : `${namespace}identity/${type}/id/${id}`;
-    const needed = new Set([pathOf(holder.kind, holder.id)]);
-    for (const other of role === "editor" || role === "proposer" ? this.#source.all(SHARES) : []) {
-      const at = String(other.body["folder"]);
-      const isRelated = other.namespace === namespace && (at.startsWith(folder) || folder.startsWith(at));
-      if (isRelated && other.body["role"] === "approver") needed.add(other.path);
-    }
+  async objectionToShare(share: Item): Promise<string | undefined> {
+    const { kind, namespace } = share;
+    if (kind !== SHARES && kind !== PROTECTIONS) return undefined;
+    const needed = new Set(kind === SHARES ? this.#neededByShare(share) : this.#neededByProtection(share));
     for (const path of needed) {
       const item = this.#run.from.items.get(path);
       if (item === undefined || !this.#arrived(item)) return `${path} is not the same here`;
-      for (const id of strings(item.body["member_group_ids"])) needed.add(pathOf("group", id));
+      for (const id of strings(item.body["member_group_ids"])) needed.add(holderPath(namespace, "group", id));
       const isPrincipal =
         item.kind === GROUPS || (item.kind === ENTITIES && this.#copier.found(item)?.body["disabled"] !== true);
       const hazard = isPrincipal ? await this.hazardOf(item) : undefined;
@@ -148,6 +150,33 @@ export class AccessCheck {
     }
     const unread = [...this.#run.from.unknown.keys()].find((path) => path.startsWith(`${namespace}sys/${SHARES.path}`));
     return unread ? `${unread} could not be read` : this.closed.get(namespace);
+  }
+
+  /** Returns the paths of its holder, and for one who writes, of the approvers and the protections that hold it. */
+  #neededByShare({ namespace, body }: Item): readonly string[] {
+    const { holder, folder, role } = body as { holder: { kind: string; id: string }; folder: string; role: string };
+    const own = holderPath(namespace, holder.kind, holder.id);
+    if (role !== "editor" && role !== "proposer") return [own];
+    const guards = [
+      ...this.#source.all(SHARES).filter((other) => other.body["role"] === "approver"),
+      ...this.#source.all(PROTECTIONS),
+    ].filter((other) => {
+      const at = other.kind === SHARES ? String(other.body["folder"]) : `${other.name}/`;
+      return other.namespace === namespace && (at.startsWith(folder) || folder.startsWith(at));
+    });
+    return [own, ...guards.map(({ path }) => path)];
+  }
+
+  /** Returns the paths of its approvers and direct writers. The name stands for one that the source does not have. */
+  #neededByProtection({ namespace, body }: Item): readonly string[] {
+    const keys = [...strings(body["approvers"]), ...strings(body["direct"])].filter((key) => key !== "policy:root");
+    return keys.map((key) => {
+      const [, up = "", type, name = ""] = /^((?:\.\.\/)*)(\w+):(.+)$/s.exec(key) ?? [];
+      const segments = namespace.split(/(?<=\/)/);
+      if (type === "policy") return policyPath(segments.slice(0, segments.length - up.length / 3).join(""), name);
+      const named = this.#source.all(type === "entity" ? ENTITIES : GROUPS);
+      return named.find((each) => each.namespace === namespace && each.body["name"] === name)?.path ?? key;
+    });
   }
 
   /** True if a member of the entity or group may have more access without it. */
@@ -249,4 +278,8 @@ async function first(paths: Iterable<string>, test: (path: string) => Promise<bo
 function withoutTemplates(policy: Item, text: string): Policy | undefined {
   if (text.trim() === "") return { name: policy.name, text, rules: [] };
   return parsed(policy, text.replace(/\{\{\s{0,8}(identity\.[^{}\s]{1,500})\s{0,8}\}\}/g, "$1"));
+}
+
+function holderPath(namespace: string, type: string, id: string): string {
+  return type === "policy" ? policyPath(namespace, id) : `${namespace}identity/${type}/id/${id}`;
 }

@@ -156,6 +156,7 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
   // These are read by themselves.
   ...Object.fromEntries([MOUNTS, AUTH_MOUNTS, NAMESPACES, POLICY].map(({ path }) => [path, null])),
   "policies/password/": { stage: "identity" },
+  "protections/": { stage: "last", isOptional: true },
   "shares/": { stage: "last", isOptional: true },
   "policies/egp/": lacking("Sentinel policies of endpoints", { stage: "identity", restricts: true }),
   "policies/rgp/": lacking("Sentinel policies of roles", { stage: "identity", restricts: true }),
@@ -214,6 +215,11 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
 export const SHARES: Kind = present(
   SYSTEM_KINDS.find(({ path }) => path === "shares/"),
   "sys/shares is declared",
+);
+
+export const PROTECTIONS: Kind = present(
+  SYSTEM_KINDS.find(({ path }) => path === "protections/"),
+  "sys/protections is declared",
 );
 
 const byId = (path: string, key: (body: Body) => unknown, more: Partial<Kind>): Partial<Kind> => ({

@@ -4,7 +4,8 @@ import type { Api } from "../api.ts";
 import { changesOf, type Folder, valuesPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
 import { type ListedShare, listedShares, listingNotes } from "./listed-shares.ts";
-import { listShareable, named, type Recipient } from "./share.ts";
+import { directLine } from "./protection.ts";
+import { listShareable, named, type Protection, type Recipient } from "./share.ts";
 import { type Found, whoCan } from "./who-can.ts";
 
 /** A holder of access that no share of the folder explains. */
@@ -21,6 +22,8 @@ export interface Access {
   readonly others: readonly OtherAccess[];
   /** The approvers of the folder, and of the folders above and below it. */
   readonly approvers: readonly (Recipient & { readonly folder: string })[];
+  /** The settings of those folders. Empty until the cluster has `sys/protections`. */
+  readonly protections: readonly Protection[];
   /** Those who can change secrets without approval. Undefined unless the folder needs approval. */
   readonly ungated: readonly OtherAccess[] | undefined;
   readonly notes: readonly string[];
@@ -53,6 +56,7 @@ export async function accessTo(api: Api, folder: Folder, name?: "checked"): Prom
     shares,
     others: summarized(others),
     approvers,
+    protections: listing.protections ?? [],
     ungated: approvers.some((each) => folder.path.startsWith(each.folder)) ? summarized(ungated) : undefined,
     notes: [...folderWarnings, ...listingNotes(listing), ...warnings],
     verdict: verdictOf({ doubts }),
@@ -69,15 +73,20 @@ export function sourceText({ kind, policies }: OtherAccess): string {
 /** Names the approvers, and those who can write without them. */
 export function approvalLines({
   approvers,
+  protections,
   ungated,
   verdict,
-}: Pick<Access, "approvers" | "ungated" | "verdict">): readonly string[] {
-  const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
-    ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
-  );
+}: Pick<Access, "approvers" | "protections" | "ungated" | "verdict">): readonly string[] {
+  const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].flatMap(([folder, all]) => {
+    const protection = protections.find((each) => each.folder === folder);
+    const count = (protection?.approvals ?? 1) === 1 ? "the approval of" : `${protection?.approvals} approvals from`;
+    const line = `Changes in ${folder} need ${count} ${all.map(named).join(" or ")}.`;
+    return protection === undefined ? line : [line, directLine(protection)];
+  });
   if (ungated === undefined) return gates;
   const writers = ungated.map((other) => `  ${other.kind} ${other.name}, through ${sourceText(other)}`);
   if (writers.length > 0) return [...gates, "These can still write without it:", ...writers];
+  if (protections.length > 0) return gates;
   if (verdict.answer === "yes") return [...gates, "Nobody in this namespace can write without it."];
   return [...gates, "It is unknown whether someone can write without it."];
 }

@@ -129,7 +129,9 @@ async function mustEnable(api: Api, method: Method, mount: string): Promise<bool
 function gateNotes({ role, method }: ApplicationWish, shares: readonly StoredShare[]): readonly string[] {
   const gated = role === "editor" && method === "token" ? shares.find((each) => each.role === "approver") : undefined;
   return gated
-    ? [`A token cannot ask for approval of its changes in ${gated.folder}. An application that logs in can.`]
+    ? [
+        `A token cannot ask for approval of its changes in ${gated.folder}. An application that logs in can, and \`kv protect -direct\` lets either write without it.`,
+      ]
     : [];
 }
 

@@ -1,13 +1,16 @@
-/** The switch that makes the changes of a folder need approval. It is on while the folder has an approver. */
+/** Protects a folder, or ends that. A folder is protected while it has an approver. */
 import { type Api, orDenied, read, SharingError } from "../api.ts";
 import { membersOf } from "./directory.ts";
 import type { Folder } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
+import { directWriters, sendProtection } from "./protection.ts";
 import { requireHolder } from "./recipients.ts";
 import {
+  listShareable,
   listShares,
   named,
   type Outcome,
+  type Protection,
   type Recipient,
   type RunOptions,
   readsValues,
@@ -15,31 +18,41 @@ import {
   removal,
   run,
   type Share,
-  sharesAround,
+  type Step,
   writing,
 } from "./share.ts";
+
+const POLICY = /^((?:\.\.\/)*)policy:(.+)$/s;
 
 interface Wish extends RunOptions {
   readonly folder: Folder;
 }
 
-/**
- * `approvers` are names of people and groups, and replace the present ones. Without any, these stay, or the caller becomes
- * the first. Throws `SharingError`.
- */
-export async function requireApproval(
-  api: Api,
-  wish: Wish & { readonly approvers: readonly string[] },
-): Promise<Outcome> {
+interface ProtectionWish extends Wish {
+  /** Names of people and groups, which replace the present ones. Without any, these stay, or the caller becomes the first. */
+  readonly approvers: readonly string[];
+  readonly approvals?: number | undefined;
+  /** Names of people, groups, applications and policies, which replace the present ones. */
+  readonly direct?: readonly string[] | undefined;
+}
+
+/** A recipient with the name that the server finds it by, and that the approvers of the request see. */
+interface Named {
+  readonly to: Recipient;
+  readonly key: string;
+}
+
+/** Protects a folder, or changes what is given. Throws `SharingError`. */
+export async function requireApproval(api: Api, wish: ProtectionWish): Promise<Outcome> {
   const folder = wish.folder.path;
-  const shares = await sharesAround(api, folder);
+  const { shares, protections } = await listShareable(api, folder);
   const folderWarnings = await folderNotes(api, wish.folder);
   const present = approversAt(shares, folder);
-  const given: Recipient[] = [];
-  for (const name of wish.approvers) given.push(recipientOf(await requireHolder(api, folder, name, wish)));
-  if (given.length === 0)
-    given.push(...(present.length > 0 ? present.map(({ to }) => to) : [await caller(api, folder)]));
-  const approvers = [...new Map(given.map((to) => [to.id, to])).values()];
+  const given: Named[] = [];
+  for (const name of wish.approvers) given.push(await findNamed(api, name, wish));
+  const self = given.length + present.length === 0 ? await caller(api, folder) : undefined;
+  if (self !== undefined) given.push({ to: self, key: self.id });
+  const approvers = [...new Map((given.length > 0 ? given : present).map(({ to }) => [to.id, to])).values()];
   // The new ones come first, so that the folder is protected at every moment.
   const steps = [
     ...approvers
@@ -47,23 +60,92 @@ export async function requireApproval(
       .map((to) => writing(api, { folder, role: "approver", to })),
     ...present.filter(({ to }) => !approvers.some(({ id }) => to.id === id)).map((each) => removal(api, each)),
   ];
-  const blind = await blindApprovers(api, shares, folder, approvers);
-  const outcome = await run(steps, wish, [...folderWarnings, ...stuckEditors(shares, folder, approvers), ...blind]);
-  if (wish.plans) return outcome;
-  const after = await listShares(api, folder);
-  if (approversAt(after.shares, folder).length > 0) return outcome;
-  throw new SharingError(`Another administrator has removed the approvers of ${folder} meanwhile. Repeat the command.`);
+  const before = protections?.find((each) => each.folder === folder);
+  const { texts, direct, writers } = await settingsOf(api, wish, before);
+  const notes = [
+    ...folderWarnings,
+    ...stuckEditors(shares, folder, approvers, ({ id }) => writers.some((each) => each.id === id)),
+    ...(self
+      ? [`Nobody approves their own requests, so ${named(self)} cannot change or end this protection alone.`]
+      : []),
+    ...(await blindApprovers(api, shares, folder, approvers)),
+    ...(protections === undefined ? [] : await inputNotes(api, folder)),
+  ];
+  if (protections === undefined) return await nameOneByOne(api, wish, steps, notes);
+  const names = given.length > 0 ? given.map(({ key }) => key) : undefined;
+  if (!wish.plans) await sendProtection(api, folder, { approvers: names, approvals: wish.approvals, direct });
+  return { steps: [...steps.map(({ text }) => text), ...texts], notes };
 }
 
 export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
   const { path } = wish.folder;
-  const ending = approversAt((await listShares(api, path)).shares, path);
+  const { shares, protections } = await listShares(api, path);
+  const ending = approversAt(shares, path);
   const notes = await folderNotes(api, wish.folder, ending);
-  return run(
-    ending.map((each) => removal(api, each)),
-    wish,
-    notes,
+  const steps = ending.map((each) => removal(api, each));
+  if (protections === undefined) return await run(steps, wish, notes);
+  if (!wish.plans && ending.length > 0) await sendProtection(api, path);
+  return { steps: steps.map(({ text }) => text), notes };
+}
+
+/** Serves a cluster with a member of release 0.7.0, whose protections have only approvers. */
+async function nameOneByOne(
+  api: Api,
+  wish: ProtectionWish,
+  steps: readonly Step[],
+  notes: readonly string[],
+): Promise<Outcome> {
+  const folder = wish.folder.path;
+  if (wish.direct !== undefined || (wish.approvals ?? 1) !== 1)
+    throw new SharingError("Direct writers and several approvals need all members of the cluster to be upgraded.");
+  const outcome = await run(steps, wish, notes);
+  if (wish.plans || approversAt((await listShares(api, folder)).shares, folder).length > 0) return outcome;
+  throw new SharingError(`Another administrator has removed the approvers of ${folder} meanwhile. Repeat the command.`);
+}
+
+/** Returns the direct writers after the change, their names for the server if they are given, and a sentence for each setting that changes. */
+async function settingsOf(
+  api: Api,
+  wish: ProtectionWish,
+  before: Protection | undefined,
+): Promise<{ texts: readonly string[]; direct: readonly string[] | undefined; writers: readonly Recipient[] }> {
+  const { approvals, folder } = wish;
+  const isSame = approvals === undefined || approvals === (before?.approvals ?? 1);
+  const texts = isSame ? [] : [`Require ${approvals} approval${approvals === 1 ? "" : "s"} in ${folder.path}`];
+  const old = before ? directWriters(before) : [];
+  if (wish.direct === undefined) return { texts, direct: undefined, writers: old };
+  const writers: Named[] = [];
+  for (const name of wish.direct) {
+    // The server looks up policies by itself, also root and those of enclosing namespaces.
+    const policy = POLICY.exec(name);
+    const to = policy && recipientOf({ kind: "policy", id: policy[2] ?? "", name: `${policy[1]}${policy[2]}` });
+    writers.push(to ? { to, key: name } : await findNamed(api, name, wish));
+  }
+  const wanted = writers.map(({ to }) => to);
+  const only = (some: readonly Recipient[], others: readonly Recipient[]) =>
+    some.filter(({ id, name }) => !others.some((other) => other.id === id && other.name === name));
+  texts.push(
+    ...only(wanted, old).map((to) => `Add ${named(to)} as direct writer of ${folder.path}`),
+    ...only(old, wanted).map((to) => `Remove ${named(to)} as direct writer of ${folder.path}`),
   );
+  return { texts, direct: writers.map(({ key }) => key), writers: wanted };
+}
+
+async function findNamed(api: Api, name: string, wish: Wish): Promise<Named> {
+  const to = recipientOf(await requireHolder(api, wish.folder.path, name, wish));
+  return { to, key: to.kind === "application" ? `policy:${to.id}` : name };
+}
+
+/** Names the folders through which a change reaches the folder's programs without approval. */
+async function inputNotes(api: Api, folder: string): Promise<readonly string[]> {
+  const { folders = [], hidden = 0 } = (await listShares(api, folder, { inputs: "true" })).unprotected_inputs ?? {};
+  const all = [
+    ...folders,
+    ...(hidden === 0 ? [] : [`${hidden} folder${hidden === 1 ? "" : "s"} that this token cannot list`]),
+  ];
+  return all.length === 0
+    ? []
+    : [`Consumers of ${folder} also read ${all.join(", ")}, where changes need no approval.`];
 }
 
 function approversAt(shares: readonly Share[], path: string): readonly Share[] {
@@ -98,12 +180,17 @@ async function blindApprovers(
 }
 
 /** Names the editors and proposers whose changes nobody can approve. */
-function stuckEditors(shares: readonly Share[], path: string, approvers: readonly Recipient[]): readonly string[] {
+function stuckEditors(
+  shares: readonly Share[],
+  path: string,
+  approvers: readonly Recipient[],
+  isDirect: (to: Recipient) => boolean,
+): readonly string[] {
   const editors = shares.filter(({ role, to }) => role === "editor" || (role === "proposer" && to.kind === "person"));
   return editors.flatMap(({ to }) => {
-    if (to.kind === "application")
-      return `The writes of the application ${to.name} in ${path} now wait for approval, and need a login: a plain token cannot ask.`;
-    const isAlone = to.kind === "person" && approvers.every(({ id }) => id === to.id);
+    if (to.kind === "application" && !isDirect(to))
+      return `The writes of the application ${to.name} in ${path} now wait for approval, and need a login: a plain token cannot ask. A direct writer does not wait.`;
+    const isAlone = to.kind === "person" && !isDirect(to) && approvers.every(({ id }) => id === to.id);
     return isAlone ? `Nobody approves their own changes, so ${to.label ?? to.name} needs a second approver.` : [];
   });
 }

@@ -12,6 +12,7 @@ export { contentsOf, sharesOfEmptyFolders } from "./folder-check.ts";
 export { addMembers, listMembers, type Removal, removeMembers } from "./group-members.ts";
 export { type ListedShare, roleText } from "./listed-shares.ts";
 export { finishMove, type Move, type MovePlan, moveShares, planMove } from "./move.ts";
+export { type Emergency, emergencyText } from "./protection.ts";
 export { EARLIER_VALUES, markDue, type Reads, readsBy } from "./reads.ts";
 export { NAME_PREFIX, named, type Outcome, type Recipient, ROLES, type Role } from "./share.ts";
 export { share, type Unshared, unshare } from "./share-folder.ts";

@@ -1,6 +1,7 @@
 /** What a move does to shares. The server takes them along where that is safe, and the operator decides about the rest. */
 import { type Api, list, orDenied, SharingError } from "../api.ts";
 import { type Folder, listPath } from "./folder.ts";
+import { sendProtection } from "./protection.ts";
 import {
   described,
   givesAccess,
@@ -86,7 +87,8 @@ export async function finishMove(api: Api, move: Move, carried: readonly string[
 
 /** Moves the shares that are still at the old path, and returns the server's warnings. No editor is ever without its gate. */
 export async function moveShares(api: Api, { from, to, isPartial }: Move): Promise<readonly string[]> {
-  const within = sharesWithin((await listShares(api, from.path)).shares, from);
+  const { shares: listed, protections } = await listShares(api, from.path);
+  const within = sharesWithin(listed, from);
   const moving = within.toSorted((a, b) => Number(givesAccess(a)) - Number(givesAccess(b)));
   const there = moving.length === 0 ? [] : (await listShares(api, to.path)).shares;
   const endOf = ({ expiration }: StoredShare): number => (expiration === "" ? Infinity : Date.parse(expiration));
@@ -101,6 +103,22 @@ export async function moveShares(api: Api, { from, to, isPartial }: Move): Promi
   const missingIn = (shares: readonly StoredShare[]) =>
     arriving.filter((each) => !shares.some((old) => isSame(old, each) && endOf(old) >= endOf(each)));
   const leaving = moving.filter((each) => !arriving.some((other) => isSame(other, each))).reverse();
+  const folders = (all: readonly StoredShare[]) =>
+    Map.groupBy(
+      all.filter((each) => !givesAccess(each)),
+      (each) => each.folder,
+    );
+  // A second approver would wait for the first, so a new protection arrives as a whole.
+  for (const [folder, approvers] of folders(arriving)) {
+    const old = protections?.find((each) => each.folder === from.path + folder.slice(to.path.length));
+    if (old === undefined || folders(there).has(folder)) continue;
+    const direct = old.direct.flatMap(({ state, key }) => (state === "deleted" ? [] : key));
+    await sendProtection(api, folder, {
+      approvers: approvers.map(({ to: { id } }) => id),
+      approvals: old.approvals,
+      direct,
+    });
+  }
   const { notes } = await run(missingIn(there).map((each) => writing(api, each, { expiration: each.expiration })));
   // The server warns if it shortens a share. The old one is then the only record of how long it should last.
   if (notes.length > 0 && missingIn((await listShares(api, to.path)).shares).length > 0)

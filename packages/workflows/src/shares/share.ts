@@ -42,6 +42,13 @@ type ShareBody = Pick<StoredShare, "folder" | "role" | "expiration"> & {
   readonly end_time: string;
 };
 
+export interface Protection {
+  readonly folder: string;
+  readonly approvals: number;
+  /** `key` names one in a write. */
+  readonly direct: readonly (HolderBody & { readonly key: string })[];
+}
+
 export interface Listing {
   /** Those of the folder, and of the folders above and below it. */
   readonly shares: readonly StoredShare[];
@@ -51,6 +58,10 @@ export interface Listing {
   readonly found?: HolderBody & { readonly shares: number; readonly group_ids?: readonly string[] };
   /** The kinds of credentials that the server makes for applications. A server of 0.7.0 makes none. */
   readonly credentials?: readonly string[];
+  /** Those of the same folders. Missing until the cluster has `sys/protections`. */
+  readonly protections?: readonly Protection[];
+  /** `hidden` counts the folders that are not named. */
+  readonly unprotected_inputs?: { readonly folders: readonly string[]; readonly hidden: number };
   readonly obstacles?: readonly string[];
   /** The policies that restrict the source of a move, and not its destination. */
   readonly left_policies?: readonly string[];
@@ -84,7 +95,12 @@ const APPLICATION = /^share\/([a-z0-9-]{1,64})-(?:viewer|proposer|editor)-[0-9a-
 export async function listShares(
   api: Api,
   folder: string,
-  query: { readonly find?: string; readonly destination?: string; readonly name?: string } = {},
+  query: {
+    readonly find?: string;
+    readonly destination?: string;
+    readonly name?: string;
+    readonly inputs?: "true";
+  } = {},
 ): Promise<Listing> {
   const { data } = (await api.send({ operation: "list", path: `sys/shares/${folder}`, query })) ?? {};
   if (data === undefined) {

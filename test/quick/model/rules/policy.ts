@@ -23,7 +23,7 @@ export function denies(rules: readonly Rule[], path: string): boolean {
   return capabilitiesAt(rules, path).includes("deny");
 }
 
-/** No other rule with the same pattern lifts a gate. That of a folder holds only what no policy grants. */
+/** No other rule with the same pattern lifts a gate. That of a share holds only what no policy grants. */
 export function gates(rules: readonly Rule[], capability: Capability, path: string): boolean {
   const shared = capabilitiesAt(rules, path).includes(capability) ? [] : sharesAt(rules, path);
   const outranked = shared.length === 0 ? [] : rulesAt(about(rules, capability), path);

@@ -8,11 +8,7 @@ const WRITES: readonly Capability[] = ["create", "update", "patch", "delete"];
 /** `holders` are the names of a token's policies and groups, and the IDs of its entity. */
 export function sharedRules({ shares, nowMs }: State, holders: readonly string[]): readonly Rule[] {
   const rules = shares.flatMap(({ folder, role, holder, endMs }): Rule[] => {
-    if (role === "approver")
-      return [
-        { pattern: `secret/data/${folder}*`, capabilities: [], gate: { approvers: holder, capabilities: WRITES } },
-      ];
-    if (endMs <= nowMs || !holders.includes(holder)) return [];
+    if (role === "approver" || endMs <= nowMs || !holders.includes(holder)) return [];
     const capabilities: readonly Capability[] = ["read", "list", ...(role === "editor" ? WRITES : [])];
     const above = ["", ...[...folder.matchAll(/\//g)].map(({ index }) => folder.slice(0, index + 1))];
     return [
@@ -23,6 +19,13 @@ export function sharedRules({ shares, nowMs }: State, holders: readonly string[]
     ];
   });
   return rules.map((rule) => ({ ...rule, adds: true }));
+}
+
+/** True if a protection holds the capability, whoever asks for it and whatever allows it. */
+export function isProtected({ shares }: State, capability: Capability, path: string): boolean {
+  const protects = ({ role, folder }: Share): boolean =>
+    role === "approver" && path.startsWith(`secret/data/${folder}`);
+  return WRITES.includes(capability) && shares.some(protects);
 }
 
 /** A proposer writes only where its folder and a protected one overlap, and only with that approval. */

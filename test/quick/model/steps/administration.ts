@@ -10,6 +10,7 @@ import { authOf, wrapOf } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { type Capability, policyText } from "../rules/policy.ts";
 import type { Answer } from "../server/answer.ts";
+import { IN_EMERGENCY } from "../server/sharing-api.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 import { type Action, type Names, pathOf, type Spelling, spellingsOf, WRITES, type Write } from "../writes.ts";
@@ -57,7 +58,9 @@ export async function attempt(world: World, write: Write, change: Change): Promi
   const namespace = write === "secret" || write === "renewal of a lease" ? world.place : world.home;
   const { path, operation, fields } = spell(world, write, change);
   const given = operation === "delete" ? { query: queryOf(fields) } : { body: { ...fields, ...change.body } };
-  if (!isGated) return world.ask(operation, namespace + path, given);
+  // The warden approves for no folder.
+  const mayBeProtected = path.startsWith("secret/") && world.state.shares.some(({ role }) => role === "approver");
+  if (!isGated || mayBeProtected) return world.ask(operation, namespace + path, { ...given, headers: IN_EMERGENCY });
 
   const gated = pick(random, spellingsOf(write, change.action ?? "update", change.names)).path;
   const { officer, warden } = await gateOfficer(world, namespace + gated);

@@ -20,6 +20,7 @@ import fc from "fast-check";
 import { endOfToken, isGated, may, mayBeGated } from "../rules/access.ts";
 import { grantsTo, ON_CALL, policiesOf, rulesOf } from "../rules/origin.ts";
 import { denies, grants } from "../rules/policy.ts";
+import { isProtected } from "../rules/shares.ts";
 import type { Share, Token } from "../rules/state.ts";
 import { sharingApi } from "../server/sharing-api.ts";
 import { Violation } from "../violation.ts";
@@ -328,7 +329,9 @@ function rightsOf(world: World): readonly Right[] {
     return [rules, rules.filter(({ adds }) => adds)].some((each) => grants(each, capability, path));
   };
   const stateOf = (token: Token, capability: Right["capability"], path: string): Right["state"] => {
-    if (may(state, token, capability, path)) return isGated(state, token, capability, path) ? "gated" : "open";
+    const isHeld = isProtected(state, capability, path.slice(world.home.length));
+    if (may(state, token, capability, path))
+      return isHeld || isGated(state, token, capability, path) ? "gated" : "open";
     const [rules, own] = [rulesOf(state, policiesOf(state, token)), path.slice(world.home.length)];
     const shared = rules.filter(({ adds }) => adds);
     const isWithheld = token.hasOnlyNamed && !mayWithOnly(token, capability, own);

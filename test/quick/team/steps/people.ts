@@ -31,7 +31,7 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
   ),
   defineStep("unshare", 2, { share: INDEX }, unshare),
   defineStep("protect or unprotect", 2, { folder: FOLDER }, (team, { folder }) => {
-    const { protectedFolders } = team.ledger;
+    const { protectedFolders, directFolders } = team.ledger;
     const ends = protectedFolders.has(folder);
     return team.attempt({
       who: "admin",
@@ -39,7 +39,24 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
       text: ends ? `kv unprotect ${folder}` : `kv protect ${folder} cat`,
       operation: ends ? "delete" : "update",
       path: `sys/shares/${folder}approver:person:cat`,
-      apply: () => (ends ? protectedFolders.delete(folder) : protectedFolders.add(folder)),
+      apply() {
+        if (ends) for (const folders of [protectedFolders, directFolders]) folders.delete(folder);
+        else protectedFolders.add(folder);
+      },
+    });
+  }),
+  defineStep("name a direct writer", 2, { folder: INDEX }, async (team, args) => {
+    const { protectedFolders, directFolders } = team.ledger;
+    const folder = pick([...protectedFolders.difference(directFolders)], args.folder);
+    if (folder === undefined) return "skipped";
+    return await team.attempt({
+      who: "admin",
+      names: [],
+      text: `kv protect -direct=bob ${folder}`,
+      operation: "update",
+      path: `sys/protections/${folder.slice(0, -1)}`,
+      body: { direct: ["person:bob"] },
+      apply: () => directFolders.add(folder),
     });
   }),
   defineStep("approve", 8, { request: INDEX }, (team, { request }) => approve(team, request)),

@@ -64,7 +64,7 @@ export const TRANSFER_STEPS: readonly StepKind[] = [
     const secret = team.pick(args.secret, (each) => each.rotatedKey !== undefined && each.data !== undefined);
     const who = team.present(args.who);
     // The ledger cannot enter a value that only the server knows, so it could not tell whether a gate has held it.
-    if (secret === undefined || (who !== "admin" && team.ledger.isProtected(secret.name))) return "skipped";
+    if (secret === undefined || (who !== "admin" && team.ledger.isProtected(secret.name, who))) return "skipped";
     const call = { operation: "update", path: pathOf(secret.name, "rotate"), body: {} } as const;
     return await team.attempt({ who, names: [], text: `kv rotate ${secret.name}`, ...call, apply() {} });
   }),
@@ -138,10 +138,16 @@ async function moveFolder(team: Team, args: { from: string; to: string; forces: 
   const to = [args.to, "secret/shop/live/"].find((folder) => ledger.within(folder).length === 0);
   if (to === undefined || ledger.within(from).length === 0) return "skipped";
   const used = ledger.within(from).find(({ usedUntilMs }) => usedUntilMs > server.nowMs);
-  const words = ["kv", "move", ...(used && args.forces ? ["-force"] : []), from, to];
+  const isHeld = [from, to].some((folder) => ledger.isProtected(folder, "admin"));
+  const reason = `emergency ${team.story.length}`;
+  const flags = used && args.forces ? ["-force"] : [];
+  if (isHeld && (await server.command("admin", ["kv", "move", ...flags, from, to])).code === 0)
+    throw new Violation("admin has changed a protected folder without an approval");
+  const words = ["kv", "move", ...flags, ...(isHeld ? [`-emergency=${reason}`] : []), from, to];
   team.tell(`admin: ${words.join(" ")}`);
   const { code, err } = await server.command("admin", words);
   if (code !== 0) return team.conclude("refused", err);
+  if (isHeld) await team.requireTold(reason);
   if (used && !args.forces) throw new Violation(`a running program has lost ${used.name} without -force`);
   for (const secret of ledger.within(from)) secret.usedUntilMs = 0;
   team.move(from, to);

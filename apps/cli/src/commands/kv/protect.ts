@@ -1,52 +1,120 @@
 /** The commands `kv protect` and `kv unprotect`. */
-import { accessTo, approvalLines, endApproval, requireApproval } from "@strongroom/workflows/shares";
-import { EXIT } from "../../errors.ts";
-import { MOUNT_FLAG } from "../../http/kv-path.ts";
-import { FORMAT_FLAG } from "../../output/format.ts";
+import {
+  type Api,
+  accessTo,
+  approvalLines,
+  endApproval,
+  type Folder,
+  type Outcome,
+  requireApproval,
+} from "@strongroom/workflows/shares";
+import { EXIT, LocalError } from "../../errors.ts";
+import type { Connection } from "../../http/connection.ts";
+import { kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { workflowApi } from "../../http/workflow-api.ts";
+import type { Context } from "../../input/context.ts";
+import { FORMAT_FLAG, type Format } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import {
   exitCodeOfCheck,
   explained,
+  folderAt,
   linesOf,
-  openFolder,
   outcomeText,
   PLAN_FLAG,
   warn,
 } from "../common/shared-folder.ts";
 
-export const kvProtect: Command = switchCommand(true);
-export const kvUnprotect: Command = switchCommand(false);
+const FLAGS = { ...FORMAT_FLAG, ...MOUNT_FLAG, ...PLAN_FLAG } as const;
 
-function switchCommand(isOn: boolean): Command {
-  return defineApiCommand({
-    usage: isOn ? "[options] FOLDER [APPROVER…]" : "[options] FOLDER",
-    description: isOn
-      ? `Requires approval for changes in a folder and its subfolders. That holds each change that only a share allows, also a later share. The command names those who can still write without approval.
+export const kvProtect: Command = defineApiCommand({
+  usage: "[options] FOLDER [APPROVER…]",
+  description: `Requires approval for each change in a folder and its subfolders, whatever policy allows it. The command names those who write directly, and the unprotected folders that the folder's consumers also read.
 
-One APPROVER must approve each change. Each is a person or a group, and together they replace the present approvers. The first approver is by default the caller. An approver who cannot read the folder sees which keys change, but no values.
+Each APPROVER is a person or a group, and together they replace the present approvers. The first approver is by default the caller. An approver who cannot read the folder sees which keys change, but no values.
 
-  strongroom kv protect secret/shop/prod
-  strongroom kv protect secret/shop/prod ann security`
-      : `Lets the editors of a folder change it without approval again. The approvals that other folders require stay.
+A further approver or direct writer, and fewer approvals, need an approval themselves: ask with -approval-reason.
 
-  strongroom kv unprotect secret/shop/prod`,
-    flags: { ...FORMAT_FLAG, ...MOUNT_FLAG, ...PLAN_FLAG },
-    positional: { min: 1, max: isOn ? 64 : 1 },
-    async run(context, { flags, format, positional: [path = "", ...approvers], readConnection }) {
-      const { api, folder } = await openFolder(readConnection(), path, flags.mount);
-      const wish = { folder, approvers, plans: flags.plan };
-      const outcome = await explained(isOn ? requireApproval(api, wish) : endApproval(api, wish));
-      const access = flags.plan ? undefined : await explained(accessTo(api, folder, "checked"));
-      const { verdict } = access ?? {};
-      const doubts = verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
-      warn(context, [...new Set([...outcome.notes, ...(access?.notes ?? []), ...doubts])]);
-      const success = `Success! ${folder.path} ${isOn ? "requires" : "itself does not require"} approval for changes.`;
-      const text = (): string =>
-        outcomeText(outcome, flags.plan, success) + linesOf(access ? approvalLines(access) : []);
-      const data = { ...outcome, approvers: access?.approvers, ungated: access?.ungated, verdict };
-      await print(context, format, { body: { data }, table: text });
-      return access === undefined ? EXIT.ok : exitCodeOfCheck(access);
+  strongroom kv protect secret/shop/prod ann bob
+  strongroom kv protect -approvals=2 -direct=application:deploy secret/shop/prod security`,
+  flags: {
+    ...FLAGS,
+    approvals: { kind: "string", value: "NUMBER", help: "The number of approvals that a change needs. At first 1." },
+    direct: {
+      kind: "list",
+      value: "NAME",
+      help: "A person, a group, application:NAME or policy:NAME that writes without approval. May be given more than once. They replace the present ones, and -direct= leaves none.",
     },
+  },
+  positional: { min: 1, max: 65 },
+  async run(context, { flags, format, positional: [path = "", ...approvers], readConnection }) {
+    if (flags.approvals !== undefined && !/^[1-9]\d?$/.test(flags.approvals))
+      throw new LocalError("-approvals takes a number, such as 2.");
+    const { api, folder } = await openProtected(readConnection(), path, flags.mount);
+    const wish = {
+      folder,
+      approvers,
+      approvals: flags.approvals === undefined ? undefined : Number(flags.approvals),
+      direct: flags.direct.length === 0 ? undefined : flags.direct.filter(Boolean),
+      plans: flags.plan,
+    };
+    const outcome = await explained(requireApproval(api, wish));
+    const success = `Success! ${folder.path} requires approval for changes.`;
+    return await report(context, { api, folder, format, plans: flags.plan }, outcome, success);
+  },
+});
+
+export const kvUnprotect: Command = defineApiCommand({
+  usage: "[options] FOLDER",
+  description: `Ends the protection of a folder. That needs its approval: ask with -approval-reason. The approvals that other folders require stay.
+
+  strongroom kv unprotect -approval-reason="The service is retired" secret/shop/prod`,
+  flags: FLAGS,
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, format, positional: [path = ""], readConnection }) {
+    const { api, folder } = await openProtected(readConnection(), path, flags.mount);
+    const outcome = await explained(endApproval(api, { folder, plans: flags.plan }));
+    const success = `Success! ${folder.path} itself does not require approval for changes.`;
+    return await report(context, { api, folder, format, plans: flags.plan }, outcome, success);
+  },
+});
+
+/** Only the one request that changes the protection can be held for approval. */
+async function openProtected(
+  connection: Connection,
+  path: string,
+  mountFlag: string | undefined,
+): Promise<{ readonly api: Api; readonly folder: Folder }> {
+  if ((connection.preview ?? connection.wrapTtl) !== undefined)
+    throw new LocalError(
+      "This command sends several requests, so they cannot be wrapped or printed. -plan shows its steps.",
+    );
+  const server = new ServerApi({ ...connection, approval: undefined, keepAlive: true });
+  const { api, folder, below } = await folderAt(server, await kvPath(server, path, mountFlag));
+  const holding = workflowApi(new ServerApi(connection), below, { holdsWrites: true });
+  return {
+    api: { ...api, send: (call) => (call.path.startsWith("sys/protections/") ? holding : api).send(call) },
+    folder,
+  };
+}
+
+async function report(
+  context: Context,
+  { api, folder, format, plans }: { api: Api; folder: Folder; format: Format; plans: boolean },
+  outcome: Outcome,
+  success: string,
+): Promise<number> {
+  const access = plans ? undefined : await explained(accessTo(api, folder, "checked"));
+  const { verdict } = access ?? {};
+  const doubts = access?.isReviewed && verdict?.answer !== "yes" ? (verdict?.reasons ?? []) : [];
+  warn(context, [...new Set([...outcome.notes, ...(access?.notes ?? []), ...doubts])]);
+  const text = (): string => outcomeText(outcome, plans, success) + linesOf(access ? approvalLines(access) : []);
+  const { approvers, protections, ungated } = access ?? {};
+  await print(context, format, {
+    body: { data: { ...outcome, approvers, protections, ungated, verdict } },
+    table: text,
   });
+  return access === undefined ? EXIT.ok : exitCodeOfCheck(access);
 }

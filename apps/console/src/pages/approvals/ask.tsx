@@ -12,15 +12,23 @@ import { Form, TextField } from "../../components/form.tsx";
 import { OneTimeResult } from "../../components/one-time-result.tsx";
 import { Notice } from "../../components/states.tsx";
 import { discardShownDrafts } from "../../session/drafts.ts";
+import { useSession } from "../../session/store.ts";
+import { PassInEmergency } from "./pass-in-emergency.tsx";
 
 type Response = { readonly wrap_info?: { readonly accessor: string } | null } | null;
 
 export default function AskForApproval({ call }: { readonly call: Call }): ReactNode {
+  const isPerson = Boolean(useSession()?.entityId);
   return (
-    <div>
-      <Opener look="primary" icon={Stamp} text="Ask for approval">
-        {(onClose) => <AskDialog call={call} onClose={onClose} />}
-      </Opener>
+    <div className="row">
+      {isPerson ? (
+        <Opener look="primary" icon={Stamp} text="Ask for approval">
+          {(onClose) => <AskDialog call={call} onClose={onClose} />}
+        </Opener>
+      ) : (
+        <p>Your token belongs to no person, so it cannot ask. Log in with a password, LDAP or OIDC.</p>
+      )}
+      {!["read", "list", "scan"].includes(call.operation) && <PassInEmergency call={call} />}
     </div>
   );
 }

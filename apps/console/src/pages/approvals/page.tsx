@@ -8,6 +8,7 @@ import { ListSearch, ShowMore } from "../../components/paging.tsx";
 import { Empty, Failure, Loaded } from "../../components/states.tsx";
 import { useSession } from "../../session/store.ts";
 import type { SectionProps } from "../section-props.ts";
+import { Emergencies } from "./emergencies.tsx";
 import { Memberships } from "./memberships.tsx";
 import { RequestPage } from "./request.tsx";
 import { RequestList } from "./request-list.tsx";
@@ -29,6 +30,7 @@ function Overview(): ReactNode {
   const waiting = useWaitingPages();
   return (
     <Page title="Approvals" lead="Some changes and reads wait here until another person agrees.">
+      <Emergencies />
       <Card flush title="Waiting for your approval">
         <ListSearch label="Requests" pages={waiting} found={waiting.query.data} />
         <Loaded query={waiting.query}>

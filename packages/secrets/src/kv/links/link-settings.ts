@@ -262,7 +262,7 @@ function choice<const T extends string>(
   return chosen;
 }
 
-function folderOf(text: string | undefined): string | undefined {
+export function folderOf(text: string | undefined): string | undefined {
   if (text === undefined || text === "") return undefined;
   const name = trimAround(text, "/");
   if (name === "") return "";

@@ -24,7 +24,7 @@ import {
   requestSync,
   STATES,
 } from "./link-rows.ts";
-import { changedLink, type Given, LINK_FIELDS, LINK_FORM, shownSettings } from "./link-settings.ts";
+import { changedLink, folderOf, type Given, LINK_FIELDS, LINK_FORM, shownSettings } from "./link-settings.ts";
 
 const MAX_LINKS = 100;
 const UNENCRYPTED = "The endpoint does not use https, so secrets cross the network unencrypted.";
@@ -37,7 +37,13 @@ const pathLink: PathDefinition = definePath({
     list: "links",
     stays: "Both servers would write to the other store. Create them at the cut-over",
   },
-  effect: { asksPolicies: true },
+  effect: {
+    asksPolicies: true,
+    changes({ storage, mount }, given) {
+      const folder = LINKS.read(storage, nameOf(given))?.folder ?? folderOf(given.get("folder"));
+      return folder === undefined ? [] : [{ name: mount.path + folder }];
+    },
+  },
   trash: {
     restore(context, deleted, { name = "" }) {
       requireSudo(context, name);
@@ -64,7 +70,7 @@ const pathLink: PathDefinition = definePath({
 
 const pathSync: PathDefinition = definePath({
   pattern: "links/:name/sync",
-  effect: { class: "session", also: "links/:name" },
+  effect: { class: "session", also: "links/:name", changes: () => [] },
   fields: {
     name: LINK_FIELDS.name,
     overwrite_changed: {

@@ -12,14 +12,15 @@ export interface Edit {
 
 /**
  * Ann and eve edit `secret/` through shares, and have the policy `own`, which does not exist yet. Bob approves `prod/` and may
- * read it. Cat approves `pay/`, and may read nothing.
+ * read it. Cat approves `pay/`, and may read nothing. Root writes both directly.
  */
 export async function changeScene(): Promise<MemoryCluster> {
   const world = await openCluster({ role: "leader" });
   await world.write("sys/mounts/secret", { type: "kv-v2" });
   for (const name of ["ann", "bob", "cat", "eve"]) await world.person(name, ["own"]);
-  for (const share of ["editor:ann", "editor:eve", "prod/approver:bob", "prod/viewer:bob", "pay/approver:cat"])
-    await world.write(`sys/shares/secret/${share}`);
+  for (const share of ["editor:ann", "editor:eve", "prod/viewer:bob"]) await world.write(`sys/shares/secret/${share}`);
+  for (const [folder, approver] of Object.entries({ prod: "bob", pay: "cat" }))
+    await world.write(`sys/protections/secret/${folder}`, { approvers: [approver], direct: ["policy:root"] });
   return world;
 }
 

@@ -1,0 +1,47 @@
+/** The protection of a folder as one object, and the request that changes it. */
+import { type Api, remove, write } from "../api.ts";
+import { named, type Protection, type Recipient, recipientOf } from "./share.ts";
+
+export interface ProtectionChange {
+  /** The names for the server. The present ones stay without them. */
+  readonly approvers?: readonly string[] | undefined;
+  readonly approvals?: number | undefined;
+  readonly direct?: readonly string[] | undefined;
+}
+
+/** Returns the direct writers that still exist. */
+export function directWriters({ direct }: Protection): readonly Recipient[] {
+  return direct.filter(({ state }) => state !== "deleted").map(recipientOf);
+}
+
+/** Names a protection's direct writers in a sentence. */
+export function directLine(protection: Protection): string {
+  const writers = directWriters(protection).map(named);
+  return writers.length === 0
+    ? `Nobody writes directly in ${protection.folder}.`
+    : `These write directly in ${protection.folder}: ${writers.join(", ")}.`;
+}
+
+/** Changes the protection in one request, so that its approvers decide about the whole. Without `change`, it ends it. */
+export async function sendProtection(api: Api, folder: string, change?: ProtectionChange): Promise<void> {
+  const path = `sys/protections/${folder.slice(0, -1)}`;
+  await (change === undefined ? remove(api, path) : write(api, path, change));
+}
+
+/** A pass of a protection, as `sys/approvals` tells its approvers. */
+export interface Emergency {
+  readonly request_id: string;
+  readonly time: string;
+  readonly client: string;
+  readonly reason: string;
+  readonly request_operation: string;
+  readonly request_path: string;
+  readonly writes: number;
+  readonly folders: readonly string[];
+}
+
+export function emergencyText(emergency: Emergency): string {
+  const { time, client, reason, request_operation: operation, request_path: path, writes, folders } = emergency;
+  const more = writes > 1 ? ` and ${writes - 1} more` : "";
+  return `At ${time}, ${client} passed the protection of ${folders.join(" and ")} in an emergency: ${operation} ${path}${more}. Reason: ${JSON.stringify(reason)}`;
+}
