@@ -39,6 +39,17 @@ const STEP: fc.Arbitrary<Step> = fc.record({
   pick: fc.nat(5),
 });
 
+/** A request waits while its key gets the guess, which changes the value in only one world. Few drawn sequences do that. */
+const RACES: readonly (readonly Step["kind"][])[] = [
+  ["patch", "patch", "approve"],
+  ["patch", "edit", "approve"],
+  ["change", "change", "approve"],
+  ["change", "edit", "approve"],
+];
+const EXAMPLES = RACES.map((kinds): [Step[]] => [
+  kinds.map((kind) => ({ kind, name: "shop/prod/env", key: "a", guess: GUESS, pick: 0 })),
+]);
+
 class World {
   /** All that the proposer has been told. */
   readonly answers: string[] = [];
@@ -154,7 +165,8 @@ it("gives a proposer the same answers in two worlds that differ only in their st
   });
   await fc.assert(property, {
     seed: Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1),
-    numRuns: 12,
+    numRuns: EXAMPLES.length + 12,
+    examples: EXAMPLES,
     unbiased: true,
   });
   const cases = [
