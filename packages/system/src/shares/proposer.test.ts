@@ -86,6 +86,25 @@ describe("a proposer", () => {
     });
   });
 
+  it("is held also if the protection names it as a direct writer, and in an emergency", async () => {
+    const world = await open();
+    const headers = { "strongroom-emergency": ["down"] };
+    await world.write("sys/protections/secret/shop/prod", { direct: ["person:pia"] }, { headers });
+    await ask(world, ["patch", PROD, { data: { POOL: "5" } }]);
+    await world.code("update", PROD, { token: world.tokenOf("pia"), body: { data: {} }, headers });
+    expect(await world.get("shop/prod/env")).toEqual(STORED);
+  });
+
+  it("loses a request whose folder has lost its protection, and cannot write there", async () => {
+    const world = await open();
+    const patch: Request = ["patch", PROD, { data: { POOL: "5" } }];
+    const id = await ask(world, patch);
+    await world.call("delete", "sys/protections/secret/shop/prod", { headers: { "strongroom-emergency": ["down"] } });
+    await approve(world, id);
+    await expect(call(world, patch)).rejects.toMatchObject({ subcode: "no_approver" });
+    expect(await world.get("shop/prod/env")).toEqual(STORED);
+  });
+
   it("is told why it cannot write in a folder without an approver", async () => {
     const world = await open();
     const path = "secret/data/shop/dev/env";
