@@ -21,7 +21,7 @@ export interface Access {
   readonly shares: readonly ListedShare[];
   readonly others: readonly OtherAccess[];
   /** The approvers of the folder, and of the folders above and below it. */
-  readonly approvers: readonly (Recipient & { readonly folder: string })[];
+  readonly approvers: readonly (Recipient & { readonly folder: string; readonly isDeleted?: true })[];
   /** The settings of those folders. Empty until the cluster has `sys/protections`. */
   readonly protections: readonly Protection[];
   /** Those who can change secrets without approval. Undefined unless the folder needs approval. */
@@ -44,7 +44,11 @@ export async function accessTo(api: Api, folder: Folder, name?: "checked"): Prom
   const shares = await listedShares(api, folder, related, doubts.includes(NO_REVIEW) ? undefined : found);
   const approvers = related
     .filter(({ role }) => role === "approver")
-    .map((each) => ({ ...each.to, folder: each.folder }));
+    .map((each) => ({
+      ...each.to,
+      folder: each.folder,
+      ...(each.state === "deleted" && { isDeleted: true as const }),
+    }));
   const covered = new Set(shares.filter((each) => folder.path.startsWith(each.folder)).map(({ id }) => id));
   const others = found.flatMap((holder) => {
     // The share of a follower's folder is not among those of this one.
@@ -80,7 +84,8 @@ export function approvalLines({
   const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].flatMap(([folder, all]) => {
     const protection = protections.find((each) => each.folder === folder);
     const count = (protection?.approvals ?? 1) === 1 ? "the approval of" : `${protection?.approvals} approvals from`;
-    const line = `Changes in ${folder} need ${count} ${all.map(named).join(" or ")}.`;
+    const names = all.map((each) => named(each) + (each.isDeleted ? " (deleted)" : ""));
+    const line = `Changes in ${folder} need ${count} ${names.join(" or ")}.`;
     return protection === undefined ? line : [line, directLine(protection)];
   });
   if (ungated === undefined) return gates;
