@@ -190,6 +190,28 @@ describe("a lead's pipeline", () => {
 });
 
 describe("a lead's commands", () => {
+  it.each(["secret/shop", "secret/shop/prod"])("give a direct writer of %s no further credential", async (folder) => {
+    const { site, asLead } = await open();
+    await site.person("bob");
+    const connect = asLead("kv share -app=token secret/shop deploy editor");
+    const lines = [connect, connect, asLead(`kv protect -direct=application:deploy ${folder} bob`)];
+    for (const line of lines) expect((await site.run(line)).code).toBe(0);
+    expect(await site.run(connect)).toMatchObject({ code: 2, err: expect.stringContaining("without approval") });
+  });
+
+  it("tell an approver from a deleted one of the same name", async () => {
+    const { site, asLead } = await open();
+    const protect = async (line: string) => {
+      await site.write("identity/group/name/sec", {});
+      expect((await site.run(line)).code).toBe(0);
+    };
+    await protect("kv protect secret/shop sec");
+    await site.run("delete identity/group/name/sec");
+    await protect("write -f -emergency=replaced sys/shares/secret/shop/approver:group:sec");
+    const { out } = await site.run(asLead("kv share secret/shop"));
+    expect(out).toMatch(/approval of the group sec(?: \(deleted\) or the group sec| or the group sec \(deleted\))\./);
+  });
+
   it("exit with 0 when they have worked, and say what they have not checked", async () => {
     const { site, asLead } = await open();
     await site.person("ann");

@@ -53,7 +53,8 @@ export async function connectApplication(
   const admitted = roles && (await admittedBy(roles, earlier, wish));
   const lasting = earlier.find((share) => services.shares.endOf(tx, share) === Infinity);
   const known = admitted?.share ?? (endMs === Infinity ? lasting : undefined);
-  if (known !== undefined) requireConfined(services, context, named, known);
+  const isRepeated = admitted !== undefined && services.shares.endOf(tx, admitted.share) === Infinity;
+  if (known !== undefined && !isRepeated) await requireConfined(services, context, named, known);
 
   const policy = known?.holder.id ?? `${APPLICATION_PREFIX}${application}-${named.role}-${randomText(context)}`;
   const lastMs = keepPolicy(services, context, policy, endMs);
@@ -143,18 +144,37 @@ async function admittedBy(
 }
 
 /** A further credential gets all that the application has, so that must be no more than the client gives now. */
-function requireConfined(services: ReviewServices, context: SystemContext, named: Named, { holder }: Share): void {
+async function requireConfined(
+  services: ReviewServices,
+  context: SystemContext,
+  named: Named,
+  { holder }: Share,
+): Promise<void> {
   const { transaction: tx } = context;
   const { mount, folder, role } = named;
   const isInside = (share: Share): boolean =>
     share.mountUuid === mount.entry.uuid &&
     share.folder.startsWith(folder) &&
     (role === "editor" || share.role === role);
-  if (isBare({ services, tx }, holder.id) && services.shares.of(tx, holder).every(isInside)) return;
   if (mayChangePolicy(services, context, holder.id, "update")) return;
-  throw refused(
-    "the application has further access, so only an administrator gives it a credential: choose another name",
-  );
+  if (!isBare({ services, tx }, holder.id) || !services.shares.of(tx, holder).every(isInside))
+    throw refused(
+      "the application has further access, so only an administrator gives it a credential: choose another name",
+    );
+  if (role === "editor" && (await writesDirectly({ services, tx }, named, holder.id)))
+    throw refused(
+      "the application writes a protected folder without approval, and so would this credential: choose another name, and ask for it as a direct writer",
+    );
+}
+
+/** True if a protection of the folder, or of one above or below it, lets the policy pass. */
+async function writesDirectly({ services, tx }: Scope, place: Named, policy: string): Promise<boolean> {
+  for (const { role, folder } of await services.shares.reaching(tx, place)) {
+    await tx.pacer.step();
+    const direct = role === "approver" ? services.shares.directWriters(tx, { ...place, folder }) : undefined;
+    if (direct?.writers.some(({ kind, id }) => kind === "policy" && id === policy)) return true;
+  }
+  return false;
 }
 
 /** A client that may write the policy of an application can give it any right already. */

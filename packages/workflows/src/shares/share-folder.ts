@@ -124,7 +124,7 @@ async function policyHolders(api: Api, recipients: readonly Recipient[]): Return
 }
 
 /** The name of an application stands for all its policies: each credential with an end has its own. */
-export function sharesWith(
+function sharesWith(
   shares: readonly StoredShare[],
   { path }: Folder,
   { kind, id, name }: Recipient,
