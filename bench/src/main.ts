@@ -8,6 +8,7 @@ import { auditSearchBench } from "./audit-search.ts";
 import { backupBench } from "./backup.ts";
 import { batchWriteBench } from "./batch-write.ts";
 import { budgetsBench } from "./budgets.ts";
+import { changeLogBench } from "./change-log.ts";
 import { commandStartBench } from "./command-start.ts";
 import { companyBench } from "./company.ts";
 import { consumersBench } from "./consumers.ts";
@@ -43,6 +44,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   "batch-write": batchWriteBench,
   agent: agentBench,
   budgets: budgetsBench,
+  "change-log": changeLogBench,
   "command-start": commandStartBench,
   company: companyBench,
   consumers: consumersBench,

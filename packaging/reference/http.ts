@@ -44,7 +44,7 @@ const SYSTEM_TOPICS: readonly (readonly [file: string, title: string, paths: Reg
   [
     "delivery",
     "Batches, watches and rollouts",
-    /^(?:batch|change$|watch|events|websocket|consumer|unreported|rollout|turn)/,
+    /^(?:batch|changes?$|revert|watch|events|websocket|consumer|unreported|rollout|turn)/,
   ],
   ["move", "Imports and bridges", /^(?:import|bridge|move)/],
   ["node", "Health, settings and tools", /^/],

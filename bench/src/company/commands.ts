@@ -26,6 +26,8 @@ export function commandsOf(round: number): readonly TimedCommand[] {
     command("member", "kv get", SECRET),
     command("member", "kv put", `${FOLDER}/scratch`, "key=value"),
     command("member", "kv patch", `${FOLDER}/scratch`, "other=value"),
+    command("member", "kv log", `${FOLDER}/`),
+    command("member", "kv revert", "-plan", `${SECRET}@1`),
     command("member", "kv delete", `${FOLDER}/scratch`),
     command("member", "kv list", `${FOLDER}/app-0`),
     { name: "kv search -keys", actor: "member", args: ["kv", "search", "-keys", "KEY_1"] },

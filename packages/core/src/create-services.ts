@@ -24,6 +24,7 @@ import { timedChangeSource } from "./expiring/timed-change-source.ts";
 import { tokenSource } from "./expiring/token-source.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";
 import { feedSweeper } from "./feed/feed-sweeper.ts";
+import { CHANGE_JOBS } from "./history/change-rows.ts";
 import { moveSweepJob } from "./history/move-sweep.ts";
 import { Idempotency } from "./idempotency/idempotency.ts";
 import { IdempotencySweeper } from "./idempotency/idempotency-sweeper.ts";
@@ -41,6 +42,7 @@ import { JobRows } from "./jobs/job-rows.ts";
 import { createLeases, type Leases } from "./lease/leases.ts";
 import { MountSweeper } from "./lease/mount-sweeper.ts";
 import { KEPT_REVOCATION_JOBS, Revocations } from "./lease/revocations.ts";
+import { ChangeRecorder } from "./mounts/change-recorder.ts";
 import { Mounts } from "./mounts/mounts.ts";
 import { KeyKeeper } from "./namespaces/key-keeper.ts";
 import { lostKeySweeper } from "./namespaces/lost-key-sweeper.ts";
@@ -89,7 +91,10 @@ export function createServices(
   const seals = new NamespaceSeals(sealParts);
   const jobs = new JobRows(barrier, keys);
   const planner = new JobPlanner(jobs, () => store.logTimeMs());
-  const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout, keys, planner);
+  const { leaseTtls, userLockout } = dependencies;
+  const mounts = new Mounts(barrier, backends, leaseTtls, userLockout, keys, planner, (tx, mount) =>
+    changes.logOf(tx, mount),
+  );
   const identityRows = new IdentityRows(keys, (tx, scope) => planner.watcher(tx, scope, identityJobs));
   const identities = new Identities(
     identityRows,
@@ -106,6 +111,7 @@ export function createServices(
     BATCH_LOGIN_JOBS,
     TIMED_CHANGE_JOBS,
     moveSweepJob(identityRows, () => dependencies.auditMembers()),
+    CHANGE_JOBS,
     SHARE_JOBS,
     KEPT_REVOCATION_JOBS,
     ...endpoints.identityJobs(() => services, systems),
@@ -117,6 +123,10 @@ export function createServices(
     bounds,
     policyLife: (tx, name) => policies.lifeOf(tx, name),
     nowMs: () => store.logTimeMs(),
+  });
+  const changes: ChangeRecorder = new ChangeRecorder({
+    rows: identityRows,
+    isProtected: (tx, mount, name) => shares.approvers(tx, mount).some(({ folder }) => name.startsWith(folder)),
   });
   const policies: PolicyStore = new PolicyStore(keys, identities, () => store.logTimeMs(), shares);
   const passwordPolicies = new PasswordPolicyStore(keys);
@@ -256,6 +266,7 @@ export function createServices(
     jobs,
     standing,
     wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
+    changes,
     gatekeeper: endpoints.gatekeeper,
     idempotency: new Idempotency(dependencies),
     auditTable,

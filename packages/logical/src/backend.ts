@@ -18,6 +18,7 @@ import type { ImportedLeaseHooks, ImportedLogin, ImportedSecretIdHooks, VaultLog
 import type { IrrevocableHooks } from "./irrevocable-credential.ts";
 import type { CredentialHooks } from "./issued-credential.ts";
 import type { JobKind } from "./job.ts";
+import type { ChangeLogHooks } from "./kept-version.ts";
 import type { KeyNameHooks } from "./key-names.ts";
 import type { MissingOperations } from "./missing-operation.ts";
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
@@ -342,6 +343,8 @@ export interface Backend {
   hasFolder?(storage: Pick<LogicalStorage, "list">, folder: string): Promise<boolean>;
   /** Set by an engine whose secrets `sys/key-search` finds. */
   readonly keyNames?: KeyNameHooks;
+  /** Set by an engine that reports its changes to `storage.log`. */
+  readonly changeLog?: ChangeLogHooks;
   /** Set by an engine that keeps versions. Returns the reason why nothing may go back to one, such as "is deleted". */
   whyRetired?(scope: StandingScope, name: string, version: SecretVersion): Promise<string | undefined>;
   /** Set by an engine whose secrets stay the same from one read to the next. */

@@ -47,6 +47,7 @@ export { checkBodyPath } from "./body-path.ts";
 export type { JobMemory } from "./budgets.ts";
 export { CA_RULE_FIELDS, CaRule, type CaRuleFields } from "./ca-rule.ts";
 export type { ChangeKind, SecretChange, SecretVersion, Watchable } from "./change.ts";
+export type { ChangedKeys, ChangeLog, LoggedSecret } from "./change-log.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
 export type { ConsumerName, ConsumerReport, ReportState } from "./consumers.ts";
@@ -129,6 +130,7 @@ export type { IrrevocableCredential, IrrevocableHooks, IrrevocableKind } from ".
 export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
 export type { JobContext, JobKind, JobPlan, JobRule, NamedJob } from "./job.ts";
 export { expiringRows, isLocalJob, jobAt, jobsAffectedBy } from "./job.ts";
+export type { ChangeLogHooks, KeptVersion, VersionSurvey } from "./kept-version.ts";
 export type { KeyNameHooks } from "./key-names.ts";
 export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
 export { type MissingOperations, missingOperation } from "./missing-operation.ts";

@@ -1,5 +1,6 @@
 import type { Pacer } from "@strongroom/storage";
 import type { SecretChange } from "./change.ts";
+import type { ChangeLog } from "./change-log.ts";
 
 /**
  * An engine's view of storage: paths below its own mount, inside one transaction that may run again. A handler must be
@@ -38,6 +39,8 @@ export interface LogicalStorage {
    * is `watchable`.
    */
   announce?(changes: readonly SecretChange[], nowMs: number): void;
+  /** Absent unless the engine declares `changeLog`, and the transaction may write. */
+  readonly log?: ChangeLog | undefined;
 }
 
 /** The part of storage that reads single rows. */

@@ -13,7 +13,8 @@ import type { MountWith, OtherPaths, RequestContext } from "./request.ts";
 import type { NeedResponse } from "./response.ts";
 import type { LogicalStorage, RowReader } from "./storage.ts";
 
-export interface RestoreContext extends Pick<RequestContext, "storage" | "mount" | "nowMs" | "presentMs" | "entropy"> {
+export interface RestoreContext
+  extends Pick<RequestContext, "storage" | "mount" | "nowMs" | "presentMs" | "entropy" | "client"> {
   readonly mountWith: MountWith;
   /** Asks the policies of the client that restores. */
   readonly others: OtherPaths;

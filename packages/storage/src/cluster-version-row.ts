@@ -17,6 +17,7 @@ export const PREVIOUS_RELEASE = { name: "0.7.0", clusterVersion: 12 } as const;
  */
 export const VERSION_OF = {
   appliedWrites: 13,
+  changeLog: 13,
   ownAliases: 13,
   pathPatterns: 13,
   promotions: 13,

@@ -22,6 +22,8 @@ import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { batchReadPath } from "./batch/batch-read.ts";
 import { batchWritePath } from "./batch/batch-write.ts";
+import { changesPath } from "./changes/changes-path.ts";
+import { revertPath } from "./changes/revert-path.ts";
 import { importStampPath } from "./common/import-stamp.ts";
 import { MISSING_IN_IDENTITY, MISSING_IN_SYS } from "./common/missing-operations.ts";
 import type { MountCategory } from "./common/mount-change.ts";
@@ -306,6 +308,8 @@ const PATHS_ABOUT_PATHS = [
   batchWritePath,
   capabilitiesPaths,
   changePath,
+  changesPath,
+  revertPath,
   keySearchPath,
   movePlanPath,
   consumerReportsPath,

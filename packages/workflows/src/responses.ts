@@ -77,6 +77,8 @@ export interface AppliedSecret {
   readonly path: string;
   readonly name: string;
   readonly version: number;
+  /** Set if a revert has deleted that version. */
+  readonly deleted?: true;
   readonly warnings?: readonly string[];
 }
 

@@ -183,6 +183,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "consumers",
     "batch",
     "approvals",
+    "changes",
     "token",
     "wrapping",
     "mounts",

@@ -178,6 +178,11 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "sys/trash/restore/*path": (table) => trashedPolicy(table),
   "sys/trash/purge/*path": (table) => trashedPolicy(table),
   "sys/policies/diff": { name: SAMPLE_NAME, ...SAMPLE_BODIES["sys/policies/acl/*name"] },
+  "sys/revert": async (table) => {
+    await table.send("update", "sys/mounts/reverted", { type: "kv-v2" });
+    await table.send("update", "reverted/data/a", { data: { a: "b" } });
+    return { change: "reverted/a@1" };
+  },
   "sys/move-plan": async (table) => {
     await table.send("update", "sys/mounts/planned", { type: "kv-v2" });
     await table.send("update", "planned/data/a", { data: { a: "b" } });

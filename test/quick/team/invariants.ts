@@ -2,6 +2,7 @@
 
 import { Violation } from "../model/violation.ts";
 import { type Data, KEPT, type Person, pathOf, type Secret, shown } from "./ledger.ts";
+import { judgeLog } from "./log.ts";
 import type { Team } from "./team.ts";
 
 interface Metadata {
@@ -12,6 +13,7 @@ interface Metadata {
 /** How often an invariant had something to check. */
 export type Check =
   | "a follower has the value of its source"
+  | "the log has a protected change"
   | "a known value is due"
   | "a search names a reader"
   | "a search names a writer";
@@ -52,6 +54,10 @@ export class Judge {
       }
       for (const secret of secrets) this.#judgeFollower(secret);
       await this.#judgeDue(secrets);
+      for (const secret of isLast ? [...secrets, ...ledger.trash] : []) {
+        await judgeLog(this.#team, secret, secrets.includes(secret));
+        if (secret.protectedChanges.length > 0) this.#count("the log has a protected change");
+      }
     }
     for (const secret of secrets) await this.#judgeSearch(secret, isLast);
   }

@@ -6,6 +6,10 @@ export type Person = "ann" | "bob" | "pia" | "admin";
 export interface Version {
   readonly data: Data;
   state: "live" | "deleted" | "destroyed";
+  /** What a read returned before it was written. */
+  readonly replaced?: Data | undefined;
+  /** The same for all versions that one request has written. A copy has none. */
+  change?: number | undefined;
 }
 
 export interface Source {
@@ -30,6 +34,8 @@ export class Secret {
   readonly knowers = new Set<Person>();
   /** The values that `kv unshare` has marked here. */
   readonly marked = new Set<string>();
+  /** Its changes while its folder was protected. */
+  protectedChanges: { readonly who: Person; readonly isApproved: boolean }[] = [];
   /** The time until which a program certainly counts as running with it. */
   usedUntilMs = 0;
 
@@ -52,7 +58,8 @@ export class Secret {
   }
 
   write(data: Data): void {
-    this.versions.set(++this.current, { data, state: "live" });
+    const replaced = this.data;
+    this.versions.set(++this.current, { data, state: "live", replaced });
     this.dropOldVersions();
   }
 
@@ -114,6 +121,8 @@ export class Ledger {
     // A follower in the trash returns without the keys whose source has moved.
     for (const { follows } of this.trash)
       for (const [key, { secret }] of follows) if (moved.includes(secret)) follows.delete(key);
+    // The log belongs to a name, so that of a namesake in the trash leaves too.
+    for (const secret of this.trash) if (secret.name === from) secret.protectedChanges = [];
     for (const { name } of moved) this.secrets.delete(name);
     for (const secret of [...moved, ...trashed]) secret.name = renamed(secret.name, from, to);
     for (const secret of moved) this.secrets.set(secret.name, secret);
@@ -128,7 +137,7 @@ export class Ledger {
     for (const original of this.within(from)) {
       const copy = this.at(renamed(original.name, from, to));
       copy.current = original.current;
-      for (const [number, version] of original.versions) copy.versions.set(number, { ...version });
+      for (const [number, version] of original.versions) copy.versions.set(number, { ...version, change: undefined });
       copy.dropOldVersions();
       for (const who of original.readers) copy.readers.add(who);
       for (const who of original.knowers) copy.knowers.add(who);

@@ -9,6 +9,7 @@ import { GROUP_STEPS } from "./steps/groups.ts";
 import { approve, leave, PEOPLE_STEPS } from "./steps/people.ts";
 import { PROMOTION_STEP } from "./steps/promotions.ts";
 import { PROPOSAL_STEPS } from "./steps/proposals.ts";
+import { REVERT_STEP } from "./steps/reverts.ts";
 import type { Step, StepKind } from "./steps/step.ts";
 import { TRANSFER_STEPS, waitForSchedules } from "./steps/transfers.ts";
 import { VALUE_STEPS } from "./steps/values.ts";
@@ -19,6 +20,7 @@ export const KINDS: readonly StepKind[] = [
   ...VALUE_STEPS,
   ...TRANSFER_STEPS,
   PROMOTION_STEP,
+  REVERT_STEP,
   ...PROPOSAL_STEPS,
   ...PEOPLE_STEPS,
   ...GROUP_STEPS,

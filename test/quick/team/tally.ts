@@ -7,6 +7,7 @@ import type { Outcome } from "./team.ts";
 const OUTCOMES: readonly Outcome[] = ["done", "held", "refused", "skipped"];
 const CHECKS: readonly Check[] = [
   "a follower has the value of its source",
+  "the log has a protected change",
   "a known value is due",
   "a search names a reader",
   "a search names a writer",

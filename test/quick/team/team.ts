@@ -39,6 +39,7 @@ export class Team {
   readonly requests: OpenRequest[] = [];
   readonly story: string[] = [];
   #asked = 0;
+  #entered = 0;
 
   constructor(server: Server) {
     this.server = server;
@@ -103,7 +104,7 @@ export class Team {
   /** Enters a change that no approver has seen. Only a direct writer passes a protection, and never ends one. */
   enter({ who, names, apply }: Change): Outcome {
     const before = this.#protectedState(who);
-    apply(...names);
+    this.#apply({ who, names, apply }, false);
     if (!isKept(before, this.#protectedState(who)))
       throw new Violation(`${who} has changed a protected folder without an approval`);
     return "done";
@@ -112,7 +113,7 @@ export class Team {
   /** Enters a request that has run. It must not replace a value that was written after it was made. */
   enterApproved(request: OpenRequest): void {
     const before = [...this.ledger.secrets.values()].map((secret) => ({ secret, data: secret.data ?? {} }));
-    request.apply(...request.names);
+    this.#apply(request, true);
     for (const { secret, data } of before) {
       const now = this.ledger.secrets.get(secret.name) === secret ? secret.data : undefined;
       for (const [key, value] of Object.entries(data)) {
@@ -130,6 +131,28 @@ export class Team {
       const names = request.names.map((name) => renamed(name, from, to));
       request.hasMoved ||= names.join() !== request.names.join();
       request.names = names;
+    }
+  }
+
+  /** Notes which versions a change has written, and which protected secrets it has changed. */
+  #apply({ who, names, apply }: Change, isApproved: boolean): void {
+    const { ledger } = this;
+    const stateOf = (secret: Secret): string =>
+      [
+        ledger.secrets.get(secret.name) === secret,
+        ...[...secret.versions].map(([number, { state }]) => number + state),
+      ].join();
+    const all = (): readonly Secret[] => [...ledger.secrets.values(), ...ledger.trash];
+    const before = new Map(all().map((secret) => [secret, { state: stateOf(secret), current: secret.current }]));
+    apply(...names);
+    const change = ++this.#entered;
+    for (const secret of all()) {
+      const { state, current } = before.get(secret) ?? {};
+      const version = secret.versions.get(secret.current);
+      // The versions of a copy have that member already.
+      if (version !== undefined && secret.current !== current && !("change" in version)) version.change = change;
+      if (state !== stateOf(secret) && ledger.isProtected(secret.name))
+        secret.protectedChanges.push({ who, isApproved });
     }
   }
 

@@ -224,6 +224,8 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"capabilities-accessor","operations":["update"]},
     {"pattern":"capabilities-self","operations":["update"]},
     {"pattern":"change","operations":["update"],"effects":{"update":{"class":"session"}}},
+    {"pattern":"changes","operations":["read"]},
+    {"pattern":"revert","operations":["read","update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"key-search","operations":["update"]},
     {"pattern":"move-plan","operations":["update"]},
     {"pattern":"consumer-reports","operations":["update"],"effects":{"update":{"class":"session"}}},

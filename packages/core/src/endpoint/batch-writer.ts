@@ -2,13 +2,15 @@
 import type { Justification } from "@strongroom/audit";
 import type { JsonObject, LogicalError } from "@strongroom/logical";
 import type { Gate } from "@strongroom/policy";
+import type { WriteSummary } from "../mounts/change-recorder.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 
 export interface BatchWrite {
   readonly path: string;
-  readonly operation: "update" | "patch";
+  readonly operation: "update" | "patch" | "delete";
   readonly body: JsonObject;
+  readonly summary?: WriteSummary | undefined;
   /** Refuses the write once its policies have allowed it, so that no other client learns the reason. */
   readonly refusal?: LogicalError | undefined;
 }

@@ -14,6 +14,7 @@ import type { Identities } from "../identity/identities.ts";
 import type { JobRows } from "../jobs/job-rows.ts";
 import type { Leases } from "../lease/leases.ts";
 import type { Revocations } from "../lease/revocations.ts";
+import type { ChangeRecorder } from "../mounts/change-recorder.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { KeyKeeper } from "../namespaces/key-keeper.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
@@ -59,6 +60,7 @@ export interface CoreServices {
   readonly roles: TokenRoles;
   readonly policies: PolicyStore;
   readonly shares: ShareStore;
+  readonly changes: ChangeRecorder;
   readonly passwordPolicies: PasswordPolicyStore;
   readonly leases: Leases;
   readonly jobs: JobRows;

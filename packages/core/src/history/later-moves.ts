@@ -1,7 +1,7 @@
 /** Finds out whether a secret or its folder has moved since a step was prepared, such as a held request or a restore. */
 import type { Transaction } from "@strongroom/storage";
 import type { IdentityRows } from "../identity/identity-rows.ts";
-import { foldersOf, movesAt, pathOfEnd, readHead, type StoredMove } from "./move-rows.ts";
+import { foldersOf, movesAt, movesBelow, pathOfEnd, readHead, type StoredMove } from "./move-rows.ts";
 
 /** The last move or copy of a namespace at some moment. */
 export type LastMove = Pick<StoredMove, "seq" | "timeMs">;
@@ -27,17 +27,56 @@ export async function movesSince(
   paths: readonly string[],
   since: LastMove,
 ): Promise<readonly StoredMove[]> {
-  // The numbers begin again once all moves of a namespace have expired.
-  const isLater = ({ seq, timeMs }: LastMove): boolean => seq > since.seq || timeMs > since.timeMs;
-  if (!isLater(lastMove(rows, tx))) return [];
+  if (!isLater(lastMove(rows, tx), since)) return [];
   const found = new Map<number, StoredMove>();
   for (const folder of new Set(paths.flatMap(foldersOf))) {
     for await (const move of movesAt(rows.view(tx), folder)) {
-      if (move.kind === "move" && isLater(move) && paths.some((path) => leaves(move, path))) found.set(move.seq, move);
+      if (move.kind === "move" && isLater(move, since) && paths.some((path) => leaves(move, path)))
+        found.set(move.seq, move);
     }
     await tx.pacer.step();
   }
   return [...found.values()].sort((a, b) => a.seq - b.seq);
+}
+
+/** The numbers begin again once all moves of a namespace have expired. */
+export function isLater({ seq, timeMs }: LastMove, since: LastMove): boolean {
+  return seq > since.seq || timeMs > since.timeMs;
+}
+
+/**
+ * Returns the paths of secrets or folders, with those from which moves have brought anything to them, in any number of steps.
+ * It reads each move once, however many secrets that has taken.
+ */
+export async function formerPaths(
+  rows: IdentityRows,
+  tx: Transaction,
+  paths: readonly string[],
+): Promise<readonly string[]> {
+  const view = rows.view(tx);
+  if (readHead(view) === undefined) return paths;
+  /** The number of the last move that has taken something from each path. Only earlier ones can have brought that. */
+  const found = new Map(paths.map((path) => [path, Number.POSITIVE_INFINITY]));
+  const waiting = [...found];
+  for (const [path, before] of waiting) {
+    const folders = foldersOf(path);
+    const sources = [...folders.slice(0, -1).map((folder) => movesAt(view, folder)), movesBelow(view, folders.at(-1))];
+    for (const moves of sources) {
+      for await (const move of moves) {
+        const former = move.kind === "move" && move.seq < before ? pathBefore(move, path) : undefined;
+        if (former === undefined || (found.get(former) ?? 0) >= move.seq) continue;
+        found.set(former, move.seq);
+        waiting.push([former, move.seq]);
+      }
+    }
+  }
+  return [...found.keys()];
+}
+
+function pathBefore(move: StoredMove, path: string): string | undefined {
+  const [from, to] = [pathOfEnd(move.from), pathOfEnd(move.to)];
+  if (path === to || (to.endsWith("/") && path.startsWith(to))) return from + path.slice(to.length);
+  return path.endsWith("/") && to.startsWith(path) ? from : undefined;
 }
 
 function leaves({ from }: StoredMove, path: string): boolean {

@@ -69,9 +69,13 @@ export function foldersOf(path: string): readonly string[] {
     .split("/", DEPTH_MAX)
     .filter((segment) => segment !== "")
     .map((segment) => {
-      folder += `${createHash("sha256").update(segment).digest("base64url").slice(0, 11)}/`;
+      folder += `${segmentDigest(segment)}/`;
       return folder;
     });
+}
+
+export function segmentDigest(text: string): string {
+  return createHash("sha256").update(text).digest("base64url").slice(0, 11);
 }
 
 /** Yields the moves with an end in exactly this folder of rows. */

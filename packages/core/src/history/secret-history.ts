@@ -6,6 +6,7 @@ import type { MoveEnd } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { inNamespace, type Namespace } from "../common/namespace.ts";
 import type { IdentityRows } from "../identity/identity-rows.ts";
+import { isLater, type LastMove } from "./later-moves.ts";
 import type { StoredMove } from "./move-rows.ts";
 import { PathSpans, periodOf, type Span, type Step } from "./path-spans.ts";
 
@@ -83,6 +84,15 @@ export class SecretHistory {
   async placesOf(path: string, timeMs: number): Promise<readonly Whereabouts[]> {
     const related = await this.#related(await this.#spans.at(path, timeMs));
     return related.flatMap(({ span, relation }) => (span.end === undefined ? { path: span.path, relation } : []));
+  }
+
+  /** Returns the place to which the moves after `since` have taken a name. All secrets that it had before go with it. */
+  async followed(place: Pick<MoveEnd, "mountUuid" | "path">, since: LastMove): Promise<typeof place> {
+    if (!this.#spans.hasMoves) return place;
+    const spans = await this.#spans.of(place.path);
+    const end = spans.find((each) => each.end?.side === "from" && isLater(each.end.move, since))?.end;
+    if (end?.move.from.mountUuid !== place.mountUuid) return place;
+    return await this.followed({ mountUuid: end.move.to.mountUuid, path: end.other }, end.move);
   }
 
   /** Returns the stays of all other secrets that may have shared a value with the one at `path`. */

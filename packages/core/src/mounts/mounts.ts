@@ -88,11 +88,14 @@ export const DEFAULT_TTLS: SystemTtls = {
   maxLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
 };
 
+type LogSource = (tx: Transaction, mount: Mount) => LogicalStorage["log"];
+
 export class Mounts {
   /** The mounts whose changes enter the feed. */
   readonly recordings: Recordings;
   readonly #barrier: BarrierViews;
   readonly #planner: JobPlanner | undefined;
+  readonly #logOf: LogSource | undefined;
   readonly #systemTtls: SystemTtls;
   readonly #lockouts: LockoutDefaults;
   /** By `CATEGORY/TYPE`: an auth method and a secrets engine may have the same type. */
@@ -122,8 +125,10 @@ export class Mounts {
     lockouts: LockoutDefaults = {},
     views: BarrierViews = barrier,
     planner?: JobPlanner,
+    logOf?: LogSource,
   ) {
     this.#planner = planner;
+    this.#logOf = logOf;
     this.#lockouts = lockouts;
     this.#barrier = views;
     this.recordings = new Recordings(barrier);
@@ -362,7 +367,8 @@ export class Mounts {
     if (mount.backend.watchable === undefined) return view;
     const announce: LogicalStorage["announce"] = (changes, nowMs) =>
       this.recordings.record(tx, mount.entry.uuid, changes, nowMs);
-    return Object.assign(view, { announce });
+    const log = mount.backend.changeLog && !tx.readOnly ? this.#logOf?.(tx, mount) : undefined;
+    return Object.assign(view, { announce, log });
   }
 
   /** Yields the login roles of a mount of the transaction's namespace. They are cached until the mount's next write. */

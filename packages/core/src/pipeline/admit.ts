@@ -32,6 +32,8 @@ export function admit(
   if (batch !== undefined) requireHarmlessRead(target);
   if (snapshotUse !== undefined) requireSnapshotSupport(target, snapshotUse);
   if (asked.operation === "read" && target.kind === "engine") recordAlias(attempt, target);
+  const { justification } = attempt.state.trail;
+  if (justification !== undefined) attempt.services.changes.justify(attempt.tx, justification);
   if (sudo && context instanceof SystemContext) context.grantSudo();
   return { target, context, asked, showsKey, snapshotUse };
 }

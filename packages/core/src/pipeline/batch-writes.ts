@@ -49,8 +49,13 @@ export class BatchOfWrites implements WriteBatch {
   async write(passed?: Gate): Promise<CoreResult[]> {
     const { services, state, tx, nowMs } = this.#batch;
     const announce = services.mounts.recordings.gather(tx, nowMs);
-    const results = await this.#each((authorized) => write(authorized, passed));
+    const change = services.changes.gather(tx);
+    const results = await this.#each((authorized) => {
+      change.next(authorized.attempt.state.write?.summary);
+      return write(authorized, passed);
+    });
     announce();
+    change.finish();
     for (const { trail } of state.parts ?? []) await trail.written();
     return results;
   }
@@ -123,10 +128,11 @@ export class BatchOfWrites implements WriteBatch {
   }
 
   #authorize(state: RequestState, { operation, refusal }: BatchWrite): Authorized {
-    const { services, tx, mode } = this.#batch;
+    const { services, tx, mode, nowMs } = this.#batch;
     enterRoute(services, tx, state);
     const known = this.#author?.bearer ?? this.#bearers.get(state.namespace);
-    const attempt = { ...this.#batch, state, ...identify(services, tx, state, mode, known) };
+    // The versions of one change have its time.
+    const attempt = { ...this.#batch, state, ...identify(services, tx, state, mode, known), nowMs };
     this.#bearers.set(state.namespace, attempt.bearer);
     if (attempt.target !== undefined && attempt.target.kind !== "engine") throw notBatchable();
     const resolved = resolve(attempt, operation);

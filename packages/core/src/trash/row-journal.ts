@@ -24,6 +24,7 @@ export class RowJournal implements Trashing {
       decoded: (path, decode) => rows.decoded(path, decode),
       list: (prefix, options) => rows.list(prefix, options),
       announce: (changes, nowMs) => rows.announce?.(changes, nowMs),
+      log: rows.log,
       put: (path, value, options) => {
         this.keep(path);
         this.#removed.delete(path);

@@ -10,6 +10,7 @@ import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
 import { currentPlain, currentVersioned, secretState } from "./current-version.ts";
 import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
 import { keeperOf } from "./kept-keys.ts";
+import { LOG_PLAIN, LOG_VERSIONED } from "./kept-versions.ts";
 import { KEY_NAMES_PLAIN, KEY_NAMES_VERSIONED } from "./key-names.ts";
 import { hasFolder, UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
@@ -84,6 +85,7 @@ const versioned: Backend = defineBackend({
   hasFolder,
   keyNames: KEY_NAMES_VERSIONED,
   keeperOf,
+  changeLog: LOG_VERSIONED,
   planMove,
   whyRetired,
   standing: KV_STANDING,
@@ -101,6 +103,7 @@ const plain: Backend = defineBackend({
   secretState,
   hasFolder,
   keyNames: KEY_NAMES_PLAIN,
+  changeLog: LOG_PLAIN,
 });
 
 function versionOf(options: ReadonlyMap<string, string>): "1" | "2" {

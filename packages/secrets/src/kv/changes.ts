@@ -1,7 +1,14 @@
 /** The changes that the engine announces to watchers, under the names of Vault's events. */
-import { type ChangeKind, RawJson, type RequestContext, type SecretChange, type Watchable } from "@strongroom/logical";
-import { isDeleted } from "./find-version.ts";
-import type { KeyMetadata } from "./key-metadata.ts";
+import {
+  type ChangeKind,
+  type LoggedSecret,
+  RawJson,
+  type RequestContext,
+  type SecretChange,
+  type Watchable,
+} from "@strongroom/logical";
+import { readableVersion } from "./find-version.ts";
+import { loggedSecret, type Transition } from "./logged-secret.ts";
 
 export const WATCH_PLAIN: Watchable = { family: "kv-v1", dataPrefix: "" };
 
@@ -12,16 +19,25 @@ export const WATCH_VERSIONED: Watchable = {
   valueIn: (data) => (data instanceof RawJson ? undefined : data["data"]),
 };
 
-/** A secret's metadata around an operation; undefined where the secret does not exist. */
-interface Transition {
-  readonly name: string;
-  readonly operation: string;
-  readonly before: KeyMetadata | undefined;
-  readonly after: KeyMetadata | undefined;
-}
+/** The log's names for the operations of events. */
+const LOGGED_AS: ReadonlyMap<string, string> = new Map([
+  ["data-write", "restore"],
+  ["data-delete", "delete"],
+  ["metadata-write", "metadata"],
+  ["metadata-patch", "metadata"],
+]);
 
-export function announce({ storage, nowMs }: Pick<RequestContext, "storage" | "nowMs">, transition: Transition): void {
+/** Tells the watchers and the log. `details` are those of a client's write. */
+export function announce(
+  context: Pick<RequestContext, "storage" | "nowMs" | "client">,
+  transition: Transition,
+  details?: Omit<LoggedSecret, "name" | "versions">,
+): void {
+  const { storage, nowMs } = context;
   storage.announce?.([changeOf(transition, nowMs)], nowMs);
+  if (!storage.log?.wants(transition.name)) return;
+  const operation = LOGGED_AS.get(transition.operation) ?? transition.operation;
+  storage.log.add([{ ...loggedSecret({ ...transition, operation }, nowMs), ...details }], context);
 }
 
 export function changeOf({ name, operation, before, after }: Transition, nowMs: number): SecretChange {
@@ -33,10 +49,4 @@ export function changeOf({ name, operation, before, after }: Transition, nowMs: 
 function kindOf(before: number | undefined, after: number | undefined): ChangeKind {
   if (before === after) return "metadata";
   return after === undefined ? "delete" : "put";
-}
-
-/** The version that a read returns, if any. */
-export function readableVersion(metadata: KeyMetadata | undefined, nowMs: number): number | undefined {
-  const current = metadata?.versions.get(metadata.currentVersion);
-  return current === undefined || current.destroyed || isDeleted(current, nowMs) ? undefined : metadata?.currentVersion;
 }

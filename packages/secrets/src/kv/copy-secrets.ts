@@ -1,5 +1,6 @@
 /** Writes the secrets of a copy or a move with their versions and settings, in one transaction. */
 import {
+  type LoggedSecret,
   LogicalError,
   type MountInfo,
   type MoveEnd,
@@ -11,6 +12,7 @@ import { copyExposure } from "../common/exposures.ts";
 import { changeOf } from "./changes.ts";
 import { nextGeneration } from "./generations.ts";
 import { KvRows } from "./kv-rows.ts";
+import { loggedSecret } from "./logged-secret.ts";
 import { limitWarnings, storeVersions } from "./store-versions.ts";
 import { planTransfer, type Transfer, type TransferPlan } from "./transfer-plan.ts";
 
@@ -25,13 +27,14 @@ export interface Transferred {
 export async function copySecrets(context: RequestContext, transfer: Transfer): Promise<Transferred> {
   const plan = await planTransfer(context, transfer);
   const shareWarnings = await plannedShares(context, transfer, plan);
-  const { counts, warnings } = await writeSecrets(context, transfer, plan);
+  const { counts, warnings, logged } = await writeSecrets(context, transfer, plan);
   for (const { name, key } of plan.secrets) {
     await context.storage.pacer.step();
     plan.size.addWithJob(key, copyExposure({ storage: context.storage, name }, plan.target.storage, key));
   }
   requireRoom(plan);
   if (counts.secrets > 0) await recordTransfer(context, transfer, plan);
+  plan.target.storage.log?.add(logged, context);
   if (plan.withheld > 0)
     warnings.push(
       `Deleted versions were copied as destroyed, because this token may not undelete them: ${plan.withheld}.`,
@@ -44,12 +47,13 @@ export async function writeSecrets(
   context: RequestContext,
   { kind }: Transfer,
   plan: TransferPlan,
-): Promise<Pick<Transferred, "counts"> & { readonly warnings: string[] }> {
+): Promise<Pick<Transferred, "counts"> & { readonly warnings: string[]; readonly logged: readonly LoggedSecret[] }> {
   const { target, secrets, skipped } = plan;
   const { others, nowMs } = context;
   requireRoom(plan);
   const changed = { dropped: 0, shortened: 0 };
   const written: SecretChange[] = [];
+  const logged: LoggedSecret[] = [];
   for (const { name, ...secret } of secrets) {
     await context.storage.pacer.step();
     others?.recordRead(`${context.mount.path}data/${name}`);
@@ -57,15 +61,15 @@ export async function writeSecrets(
       storeVersions(context, target, { kind: "history", ...secret, how: kind }),
       "the name is free",
     );
-    written.push(
-      changeOf({ name: secret.key, operation: "data-write", before: undefined, after: stored.metadata }, nowMs),
-    );
+    const arrival = { name: secret.key, before: undefined, after: stored.metadata };
+    written.push(changeOf({ ...arrival, operation: "data-write" }, nowMs));
+    logged.push(loggedSecret({ ...arrival, operation: kind === "move" ? "move-in" : kind }, nowMs));
     changed.dropped += stored.dropped;
     changed.shortened += stored.shortened;
   }
   target.storage.announce?.(written, nowMs);
   const counts = { secrets: secrets.length, versions: versionsOf(plan) - changed.dropped, skipped };
-  return { counts, warnings: limitWarnings(changed) };
+  return { counts, warnings: limitWarnings(changed), logged };
 }
 
 /** Counts the versions that have data. */

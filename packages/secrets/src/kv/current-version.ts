@@ -3,7 +3,7 @@
 import { valueDigest } from "@strongroom/json/digest";
 import type { RowReader, SecretState, SecretVersion } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
-import { readableVersion } from "./changes.ts";
+import { readableVersion } from "./find-version.ts";
 import { KvRows } from "./kv-rows.ts";
 import { readPlain } from "./plain-rows.ts";
 

@@ -9,7 +9,7 @@ import {
   type SecretValue,
   type Seen,
 } from "../common/exposures.ts";
-import { readableVersion } from "./changes.ts";
+import { readableVersion } from "./find-version.ts";
 import { innerPasswords } from "./inner-passwords.ts";
 import { decodeKeyMetadata } from "./key-metadata.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";

@@ -35,3 +35,9 @@ export function readsAsDeleted(metadata: KeyMetadata | undefined, nowMs: number)
 export function isDeleted(version: VersionMetadata, nowMs: number): boolean {
   return version.deletedMs !== 0 && version.deletedMs <= nowMs;
 }
+
+/** The version that a read returns, if any. */
+export function readableVersion(metadata: KeyMetadata | undefined, nowMs: number): number | undefined {
+  const current = metadata?.versions.get(metadata.currentVersion);
+  return current === undefined || current.destroyed || isDeleted(current, nowMs) ? undefined : metadata?.currentVersion;
+}

@@ -1,6 +1,6 @@
 /** The names of folders, secrets and keys, for a search that shows no value. */
 import { type KeyNameHooks, parseJson, STORED_JSON_LIMITS } from "@strongroom/logical";
-import { readableVersion } from "./changes.ts";
+import { readableVersion } from "./find-version.ts";
 import { KvRows } from "./kv-rows.ts";
 import { listPlain, readPlain } from "./plain-rows.ts";
 

@@ -1,6 +1,7 @@
 /** The decoded rows of one mount. A version's row is its format (1) and the client's own bytes. */
 
 import {
+  type AgeSurvey,
   type JsonNode,
   type ListOptions,
   type LogicalStorage,
@@ -26,11 +27,38 @@ export const UPGRADED = "upgraded";
 
 export const CONFIG = "config";
 const VERSION_FORMAT = 1;
+const ROWS_PER_PAGE = 512;
 
 /** True if a secret with or without versions lies below a folder. */
 export async function hasFolder(storage: Pick<LogicalStorage, "list">, folder: string): Promise<boolean> {
   const versioned = await storage.list(`metadata/${folder}`, { limit: 1 });
   return versioned.length > 0 || (await listPlain(storage, folder, { limit: 1 })).length > 0;
+}
+
+/** Visits each secret below a folder, in no order, until `visit` returns false. Returns true if it has visited all. */
+export async function walkSecrets(
+  storage: AgeSurvey["storage"],
+  folder: string,
+  visit: (name: string, metadata: KeyMetadata) => boolean,
+): Promise<boolean> {
+  for (const section of ["metadata/", "plain/"]) {
+    for (let page = await storage.walk(section + folder, { limit: ROWS_PER_PAGE }); page.length > 0; ) {
+      for (const row of page) {
+        const name = row.path.slice(section.length);
+        const metadata = section === "metadata/" ? decodeKeyMetadata(row.value()) : withoutMetadata(storage, name);
+        if (metadata !== undefined && !visit(name, metadata)) return false;
+        const turn = storage.pacer.step();
+        if (turn !== undefined) await turn;
+      }
+      page = await storage.walk(section + folder, { after: page.at(-1)?.storageKey, limit: ROWS_PER_PAGE });
+    }
+  }
+  return true;
+}
+
+/** A secret from before its mount had versions has no metadata until it is written. */
+function withoutMetadata(storage: RowReader, name: string): KeyMetadata | undefined {
+  return storage.get(`metadata/${name}`) === undefined ? KvRows.reader(storage).metadata(name) : undefined;
 }
 
 export class KvRows {

@@ -56,7 +56,7 @@ export async function moveSecrets(
   if (inUse !== undefined && !isForced)
     throw refused(`nothing was moved, because the old path is in use. ${inUse} To move anyway, set force`, "in_use");
   const moveShares = await plannedShares(context, transfer, plan);
-  const { counts, warnings } = await writeSecrets(context, transfer, plan);
+  const { counts, warnings, logged } = await writeSecrets(context, transfer, plan);
   const rows = KvRows.of(context);
   for (const { name, metadata } of plan.secrets) {
     await storage.pacer.step();
@@ -70,6 +70,12 @@ export async function moveSecrets(
   for (const step of steps) await step.apply?.();
   const hasMoved = counts.secrets > 0 || findings.some(({ outcome }) => outcome === "moves");
   if (hasMoved) await recordTransfer(context, transfer, plan, trashNames);
+  // Their earlier changes follow the secrets, and this one stays with the old names.
+  storage.log?.add(
+    plan.secrets.map(({ name }) => ({ name, operation: "move-out" })),
+    context,
+  );
+  plan.target.storage.log?.add(logged, context);
   const limits = sentencesOf(findings.filter(({ kind }) => kind === "max_versions"));
   warnings.push(...[limits, inUse].filter((each) => each !== undefined), ...(await moveShares()));
   return { counts, warnings, isFound: hasMoved || counts.skipped > 0 };

@@ -139,7 +139,8 @@ function patch(context: RequestContext, given: DataFields): LogicalResponse | Pr
   const current = findVersion(metadata, { wanted: 0, nowMs: context.nowMs });
   if (!current.found) return current.response;
   const json = mergePatch(rows.document(key, current.number), change);
-  return answerWrite(context, { key, json, metadata, operation: "data-patch" });
+  const patched = change.isObject() ? change.members().map((member) => member.key) : [];
+  return answerWrite(context, { key, json, metadata, operation: "data-patch", patched });
 }
 
 async function softDelete(context: RequestContext, given: DataFields): Promise<LogicalResponse> {

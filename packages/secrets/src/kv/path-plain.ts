@@ -15,6 +15,7 @@ import {
   STORED_JSON_LIMITS,
   scanNames,
 } from "@strongroom/logical";
+import { keysBetween, logPlain } from "./logged-secret.ts";
 import { listPlain, readPlain, writePlain } from "./plain-rows.ts";
 import { recoverIf } from "./recovery.ts";
 import { asFolder, PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
@@ -54,6 +55,7 @@ export const pathPlain: PathDefinition = definePath({
         if (readPlain(storage, name) === undefined) return { kind: "empty" };
         deletePlainSecret(context, name);
         storage.announce?.([{ name, kind: "delete", operation: "delete" }], nowMs);
+        logPlain(context, name, () => ({ operation: "delete" }));
         return { kind: "empty" };
       },
     },
@@ -92,7 +94,9 @@ function write(context: RequestContext, { body }: LogicalRequest, key: string): 
   return store(context, key, body.bytes());
 }
 
-function store({ storage, nowMs }: RequestContext, key: string, json: Uint8Array): LogicalResponse {
+function store(context: RequestContext, key: string, json: Uint8Array): LogicalResponse {
+  const { storage, nowMs } = context;
+  logPlain(context, key, () => ({ operation: "write", ...keysBetween(readPlain(storage, key)?.json, json) }));
   writePlain(storage, key, json, nowMs);
   storage.announce?.([{ name: key, kind: "put", operation: "write" }], nowMs);
   return { kind: "empty" };

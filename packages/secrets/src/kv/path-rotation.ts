@@ -32,7 +32,7 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { touch } from "./capabilities.ts";
-import { readableVersion } from "./changes.ts";
+import { readableVersion } from "./find-version.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { mandateIn, shownOwner } from "./ownership.ts";

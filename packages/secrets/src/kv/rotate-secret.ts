@@ -26,7 +26,7 @@ import {
   type WebhookFailure,
 } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
-import { readableVersion } from "./changes.ts";
+import { readableVersion } from "./find-version.ts";
 import { KvRows, storedMetadata } from "./kv-rows.ts";
 import { STOPPED_CHECK_MS } from "./ownership.ts";
 import { whyStopped } from "./rotation-access.ts";

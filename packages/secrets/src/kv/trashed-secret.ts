@@ -14,6 +14,7 @@ import { announce } from "./changes.ts";
 import { releaseGeneration, reserveGeneration, takeDestroyed, versionPath } from "./generations.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows, storedMetadata } from "./kv-rows.ts";
+import { logPlain } from "./logged-secret.ts";
 import { deletePlain, readPlain } from "./plain-rows.ts";
 import type { VersionMetadata } from "./version-table.ts";
 
@@ -25,6 +26,7 @@ export const TRASHED_PLAIN: TrashRule = {
     const name = nameOf(captures);
     const warnings = await putBack(context, deleted, name);
     context.storage.announce?.([{ name, kind: "put", operation: "write" }], context.nowMs);
+    logPlain(context, name, () => ({ operation: "undelete" }));
     return warnings;
   },
 };

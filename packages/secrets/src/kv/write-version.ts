@@ -11,7 +11,10 @@ import {
 import { present } from "@strongroom/runtime";
 import { announce } from "./changes.ts";
 import type { KvConfig } from "./config.ts";
+import { readableVersion } from "./find-version.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
+import { KvRows } from "./kv-rows.ts";
+import { keysBetween } from "./logged-secret.ts";
 import { noteOverwrite, type Write } from "./owned-key.ts";
 import { lostKeyWarnings, overwriteWarnings } from "./references/overwrite.ts";
 import type { Ties } from "./references/reference-rows.ts";
@@ -44,6 +47,8 @@ export interface NewVersion extends Write {
   readonly operation: "data-write" | "data-patch";
   /** The operation that `created_by` shows, if it is no plain write or patch. */
   readonly how?: WriteOperation;
+  /** The keys of a client's patch. */
+  readonly patched?: readonly string[];
 }
 
 type Context = Pick<RequestContext, "storage" | "mount" | "others" | "nowMs" | "client">;
@@ -51,13 +56,16 @@ type Context = Pick<RequestContext, "storage" | "mount" | "others" | "nowMs" | "
 /** Writes the version and announces it. Returns the new metadata, and the warning if it overwrites a rotated key. */
 export function writeVersion(
   context: Context,
-  { key, json, metadata, operation, how }: NewVersion,
+  { key, json, metadata, operation, how, patched }: NewVersion,
 ): { readonly after: KeyMetadata; readonly ties: Ties | undefined; readonly warning: string | undefined } {
   const plain = operation === "data-patch" ? "patch" : metadata.currentVersion === 0 ? "create" : "update";
   const warning = how === "rotate" ? undefined : noteOverwrite(context, { key, json, metadata });
   const next = { kind: "next", key, metadata, json, how: how ?? plain } as const;
+  // The write may drop the previous version.
+  const keys = context.storage.log?.wants(key) ? keysBetween(readableData(context, key, metadata), json) : undefined;
   const { metadata: after, ties } = storeVersions(context, context, next);
-  announce(context, { name: key, operation, before: metadata, after });
+  const sent = how === undefined ? (patched ?? keys?.sent) : undefined;
+  announce(context, { name: key, operation, before: metadata, after }, keys && { ...keys, sent, operation: next.how });
   return { after, ties, warning };
 }
 
@@ -73,4 +81,9 @@ export function answerWrite(context: Context, version: NewVersion): LogicalRespo
   const warned = withWarnings(response, ties.reference ? overwriteWarnings(ties.reference, json) : []);
   if (!ties.isSource) return warned;
   return lostKeyWarnings(context, { name, metadata: after, json }).then((lost) => withWarnings(warned, lost));
+}
+
+function readableData(context: Context, key: string, metadata: KeyMetadata): Uint8Array | undefined {
+  const version = readableVersion(metadata, context.nowMs);
+  return version === undefined ? undefined : KvRows.of(context).data(key, version);
 }

@@ -158,7 +158,9 @@ function withoutPhantoms(storage: LogicalStorage): LogicalStorage {
       if (name === "list") uses.add("list");
       if (name === "put" || name === "delete") uses.add("write");
       assert(uses.size < 2, "a transaction that lists does not write");
-      return name === "pacer" || name === "seesUncommitted" ? target[name] : target[name]?.bind(target);
+      return name === "pacer" || name === "log" || name === "seesUncommitted"
+        ? target[name]
+        : target[name]?.bind(target);
     },
   });
 }

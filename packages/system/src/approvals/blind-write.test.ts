@@ -84,7 +84,21 @@ class World {
     for (const name of NAMES) for (const look of looksAt(name)) await this.#ask(look);
     for (const path of ["sys/expiring", "sys/watch/secret/shop/", "sys/trash"]) await this.#ask(["read", path]);
     await this.#ask(["update", "sys/key-search", { folder: "secret/shop", text: "*" }]);
+    await this.#revertLast();
     await this.#cluster.close();
+  }
+
+  async #revertLast(): Promise<void> {
+    const log: Request = ["read", "sys/changes?path=secret/shop/prod/env"];
+    const { changes } = bodyOf(await this.#cluster.call(...requestOf(this.#cluster, "pia", log))) as {
+      changes: { id: string }[];
+    };
+    await this.#ask(["update", "sys/revert", { change: changes[0]?.id }]);
+    const id = this.#asked.at(-1) ?? {};
+    await this.#ask(["update", "sys/control-group/request", { ...id, values: true }]);
+    await this.#approve(id);
+    await this.#ask(["update", "sys/control-group/request", id]);
+    await this.#ask(["read", "sys/changes?path=secret/"]);
   }
 
   async #take({ kind, name, key, guess, pick }: Step): Promise<void> {
@@ -176,6 +190,7 @@ it("gives a proposer the same answers in two worlds that differ only in their st
     "it was changed",
     "follows",
     "no approver",
+    '"operation":"revert"',
     "read the source",
   ];
   expect(cases.filter((text) => !told.some((answer) => answer.includes(text)))).toEqual([]);

@@ -1,5 +1,14 @@
 /** The secrets of a change, parsed from the body of `sys/change`. */
-import { invalid, type JsonNode } from "@strongroom/logical";
+import {
+  DEFAULT_JSON_LIMITS,
+  encodeJson,
+  invalid,
+  type JsonNode,
+  type JsonObject,
+  type JsonValue,
+  parseJson,
+} from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
 import { checkWritePath, MAX_WRITES } from "../batch/batch-write.ts";
 
 export interface SecretEdit {
@@ -11,11 +20,13 @@ export interface SecretEdit {
   readonly createdTime: string;
   /** The new value of each key; undefined removes it. */
   readonly keys: ReadonlyMap<string, JsonNode | undefined>;
+  /** Set for a revert, which names no keys: the version whose values come back. */
+  readonly revertTo?: number;
   /** Set for a promotion: the secret and the version that have the new values. */
   readonly source?: { readonly path: string; readonly version: number };
 }
 
-const MEMBERS = ["path", "version", "created_time", "set", "remove"];
+const MEMBERS = ["path", "version", "created_time", "set", "remove", "revert_to"];
 
 /** Throws `LogicalError`. */
 export function editsOf(secrets: JsonNode | undefined, sources?: JsonNode): readonly SecretEdit[] {
@@ -30,6 +41,7 @@ export function editsOf(secrets: JsonNode | undefined, sources?: JsonNode): read
     if (paths.has(edit.path)) throw invalid(`a change names each secret once (write ${index + 1}: ${edit.path})`);
     paths.add(edit.path);
     const source = sourceOf.get(edit.path);
+    if (source && edit.revertTo !== undefined) throw invalid(`a revert has no source (write ${index + 1})`);
     if (source !== undefined) checkWritePath(source.path, index);
     return source ? { ...edit, source } : edit;
   });
@@ -59,6 +71,15 @@ function editOf(entry: JsonNode, malformed: (problem: string) => Error): SecretE
   if (version < 0) throw malformed("version must be the version that you have read, or 0 if there was no secret");
   const createdTime = entry.get("created_time")?.asString() ?? "";
   if (version > 0 && createdTime === "") throw malformed("created_time must be that of the version that you have read");
+  const revert = entry.get("revert_to");
+  if (revert === undefined) return { path, version, createdTime, keys: keysOf(entry, malformed) };
+  const revertTo = revert.asInteger() ?? -1;
+  if (revertTo < 0 || revertTo > version || version === 0) throw malformed("revert_to must be from 0 to the version");
+  if (entry.get("set") ?? entry.get("remove")) throw malformed("revert_to excludes set and remove");
+  return { path, version, createdTime, keys: new Map(), revertTo };
+}
+
+function keysOf(entry: JsonNode, malformed: (problem: string) => Error): SecretEdit["keys"] {
   const [set, remove] = [entry.get("set"), entry.get("remove")];
   if (set !== undefined && !set.isObject()) throw malformed("set must be an object that maps keys to their values");
   if (remove !== undefined && remove.kind !== "array") throw malformed("remove must be a list of keys");
@@ -69,5 +90,13 @@ function editOf(entry: JsonNode, malformed: (problem: string) => Error): SecretE
     if (keys.get(key) !== undefined) throw malformed("a key cannot be both set and removed");
     keys.set(key, undefined);
   }
-  return { path, version, createdTime, keys };
+  return keys;
+}
+
+/** Returns the body of a write with check-and-set. */
+export function writeBody(data: JsonValue, cas: number): JsonObject {
+  return present(
+    parseJson(encodeJson({ data, options: { cas } }), DEFAULT_JSON_LIMITS).object(),
+    "a body is an object",
+  );
 }

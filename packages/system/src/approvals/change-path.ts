@@ -3,6 +3,7 @@ import { isWithin, type Namespace } from "@strongroom/core/common";
 import { defineSystemPath, type SystemBackend, type SystemPath, targetOf } from "@strongroom/core/endpoint";
 import { LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
 import { MAX_WRITES, requireBatchClient } from "../batch/batch-write.ts";
 import { editsOf } from "./change-body.ts";
 import { conflictsOf, type PlannedSecret, planChange, seenOf } from "./change-plan.ts";
@@ -33,7 +34,7 @@ export function changePath(
         description:
           `A list of up to ${MAX_WRITES} secrets. Each has its path, such as secret/data/app, and the version and the ` +
           "created_time that you have read, or version 0 if there was no secret. set maps keys to their new values, and " +
-          "remove lists keys.",
+          "remove lists keys. In place of both, revert_to names the version whose values come back, or 0 to delete the secret.",
       },
       sources: {
         type: "json",
@@ -119,6 +120,12 @@ function requireNoConflict(plan: readonly PlannedSecret[]): void {
 }
 
 function requireHoldable({ context }: Applier, plan: readonly PlannedSecret[]): void {
+  // A member of the previous release could neither show nor apply it.
+  if (
+    plan.some(({ edit }) => edit.revertTo !== undefined) &&
+    clusterVersionOf(context.transaction) < VERSION_OF.changeLog
+  )
+    throw refused("a revert cannot wait for approval until all members are upgraded");
   // The new values would wait in the token's namespace, outside of that seal.
   const hasOwnSeal = (namespace: Namespace | undefined): boolean =>
     namespace !== undefined &&
@@ -135,10 +142,10 @@ function sentKeysOf({ edit: { path, keys }, place }: PlannedSecret): SentKeys {
 
 function subjectOf(plan: readonly PlannedSecret[]): SecretsSubject {
   const [first = "", ...others] = plan.map(({ edit, place }) => place?.name ?? edit.path);
-  if (others.length === 0)
-    return { name: first, title: `${plan[0]?.edit.version === 0 ? "Create" : "Change"} ${first}` };
+  const verb = plan.every(({ edit }) => edit.revertTo !== undefined) ? "Revert" : "Change";
+  if (others.length === 0) return { name: first, title: `${plan[0]?.edit.version === 0 ? "Create" : verb} ${first}` };
   const segments = first.split("/").slice(0, -1);
   const folders = segments.map((_segment, index) => `${segments.slice(0, index + 1).join("/")}/`);
   const name = folders.findLast((folder) => others.every((each) => each.startsWith(folder))) ?? "";
-  return { name, title: `Change ${plan.length} secrets in ${name || "several engines"}` };
+  return { name, title: `${verb} ${plan.length} secrets in ${name || "several engines"}` };
 }

@@ -4,22 +4,12 @@ import type { BatchWrite } from "@strongroom/core/endpoint";
 import { canonicalText } from "@strongroom/json";
 import { parseExactly } from "@strongroom/json/exact";
 import { patchBetween } from "@strongroom/json/patch";
-import {
-  DEFAULT_JSON_LIMITS,
-  denied,
-  encodeJson,
-  type JsonNode,
-  type JsonObject,
-  type JsonValue,
-  LogicalError,
-  parseJson,
-  RawJson,
-  refused,
-} from "@strongroom/logical";
-import { assert, fromUtf8, present, toHex, utf8 } from "@strongroom/runtime";
+import { denied, encodeJson, type JsonNode, type JsonValue, LogicalError, RawJson, refused } from "@strongroom/logical";
+import { assert, fromUtf8, toHex, utf8 } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
 import { obstacleOfKeys } from "./blind-write.ts";
-import type { SecretEdit } from "./change-body.ts";
+import { type SecretEdit, writeBody } from "./change-body.ts";
+import { conflictOfRevert, isRevert, revertWrite } from "./change-revert.ts";
 import { conflictOfSource, mayReadSource } from "./change-sources.ts";
 import type { SeenValues } from "./request-rows.ts";
 import {
@@ -95,7 +85,10 @@ export async function obstacleOfChange(
     const basis = storedBasis(seen, index);
     const obstacle = basis.kind === "unread" ? await obstacleOfEdit(scope, place, edit) : undefined;
     if (obstacle !== undefined) return obstacle;
-    const own = conflictOf(scope, place, edit, await readSecret(place), basis);
+    const current = await readSecret(place);
+    const own = isRevert(edit)
+      ? conflictOfRevert(scope, place, edit, current)
+      : conflictOf(scope, place, edit, current, basis);
     compared.push({ conflict: own ?? (await conflictOfSource(scope, edit)) });
   }
   return conflictsOf(compared);
@@ -123,7 +116,7 @@ async function planSecret(scope: SecretScope, edit: SecretEdit, held?: Basis): P
   const { path } = edit;
   const place = secretAt(scope, path);
   const refuse = (refusal: LogicalError): PlannedSecret => {
-    const write = { path, operation: "update", body: bodyOf(valuesOf(edit.keys), edit.version), refusal } as const;
+    const write = { path, operation: "update", body: writeBody(valuesOf(edit.keys), edit.version), refusal } as const;
     return { edit, place, write, basis: { kind: "unread" }, conflict: undefined };
   };
   if (!place?.hasVersions) {
@@ -131,6 +124,11 @@ async function planSecret(scope: SecretScope, edit: SecretEdit, held?: Basis): P
     return refuse(new LogicalError("unsupported_path", text, { fromState: true }));
   }
   const current = await readSecret(place);
+  if (isRevert(edit)) {
+    const mayPropose = mayChangeUnread(scope, place) && needsApproval(scope, place);
+    const write = revertWrite(scope, place, edit, { mayPropose, isHeld: held !== undefined });
+    return { edit, place, write, basis: { kind: "unread" }, conflict: conflictOfRevert(scope, place, edit, current) };
+  }
   // The outcome of a comparison tells of the stored values.
   const isBlind = (edit.version > 0 || current.version > 0) && !mayReadSecret(scope, place);
   if (isBlind && (held?.kind === "values" || !mayChangeUnread(scope, place)))
@@ -144,7 +142,7 @@ async function planSecret(scope: SecretScope, edit: SecretEdit, held?: Basis): P
   const isDraft = isBlind && held === undefined && needsApproval(scope, place);
   const write = writeOf(scope, place, edit, isDraft ? { ...current, values: new Map() } : current);
   const conflict = conflictOf(scope, place, edit, current, basis) ?? (await conflictOfSource(scope, edit));
-  return { edit, place, write, basis, conflict };
+  return { edit, place, write: { ...write, summary: { sent: [...edit.keys.keys()] } }, basis, conflict };
 }
 
 /** True if the client sees the secret's keys, and may both patch and replace it. A change then gives it nothing new. */
@@ -225,8 +223,8 @@ function writeOf(
   const { values, version } = current;
   const granted = aclAt(scope, place).capabilities(place.object.target.path);
   const patch = values && granted.includes("patch") && !granted.includes("update") ? patchOf(values, keys) : undefined;
-  if (patch !== undefined) return { path, operation: "patch", body: bodyOf(patch, version) };
-  return { path, operation: "update", body: bodyOf(valuesOf(new Map([...(values ?? []), ...keys])), version) };
+  if (patch !== undefined) return { path, operation: "patch", body: writeBody(patch, version) };
+  return { path, operation: "update", body: writeBody(valuesOf(new Map([...(values ?? []), ...keys])), version) };
 }
 
 /** Returns the merge patch that gives keys these values. Undefined if it would have to store a null. */
@@ -238,13 +236,6 @@ function patchOf(stored: Values, keys: Values): JsonValue | undefined {
 
 function valuesOf(values: Values): JsonValue {
   return new Map([...values].flatMap(([key, value]) => (value ? [[key, new RawJson(value.bytes())] as const] : [])));
-}
-
-function bodyOf(data: JsonValue, cas: number): JsonObject {
-  return present(
-    parseJson(encodeJson({ data, options: { cas } }), DEFAULT_JSON_LIMITS).object(),
-    "a body is an object",
-  );
 }
 
 function firstOf(texts: readonly string[]): readonly string[] {

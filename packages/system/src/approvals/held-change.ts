@@ -56,10 +56,12 @@ export async function applyPlan(
   );
   const results = await write();
   await finishPromotion();
-  return plan.map(({ edit: { path }, place }, index) => {
+  return plan.map(({ edit, place }, index) => {
+    const { path } = edit;
     const result = results[index];
     const { data, warnings } = result?.kind === "data" ? result : {};
     const version = Number((data as JsonMembers | undefined)?.["version"]);
-    return { path, name: place?.name ?? path, version, ...(warnings && { warnings }) };
+    const outcome = edit.revertTo === 0 ? { version: edit.version, deleted: true as const } : { version };
+    return { path, name: place?.name ?? path, ...outcome, ...(warnings && { warnings }) };
   });
 }

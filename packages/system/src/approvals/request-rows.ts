@@ -73,6 +73,8 @@ export type AppliedSecret = {
   readonly path: string;
   readonly name: string;
   readonly version: number;
+  /** Set if a revert has deleted that version. */
+  readonly deleted?: true;
   readonly warnings?: readonly string[];
 };
 

@@ -8,6 +8,7 @@ import { affectedSecrets } from "@strongroom/core/pipeline";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type AffectedSecret, type JsonNode, LogicalError, RawJson } from "@strongroom/logical";
 import { editsOf } from "./change-body.ts";
+import { isRevert, revertEntries } from "./change-revert.ts";
 import { type Entry, keyEntry } from "./compared-write.ts";
 import { isApproverOf } from "./decisions.ts";
 import type { FoundRequest } from "./held-requests.ts";
@@ -15,7 +16,14 @@ import { heldSecretCall, secretsSubjectOf } from "./held-secret.ts";
 import { type HeldWrite, scopeOf, type Viewer, withHeldWrite } from "./held-write.ts";
 import { moveNotes } from "./move-notes.ts";
 import type { SentKeys } from "./request-rows.ts";
-import { mayReadSecret, maySeeSecretKeys, readSecret, type SecretPlace, secretAt } from "./secret-place.ts";
+import {
+  mayReadSecret,
+  maySeeSecretKeys,
+  readSecret,
+  type SecretPlace,
+  type SecretScope,
+  secretAt,
+} from "./secret-place.ts";
 
 /** `brief`: only the first secrets and keys, for a list. `values`: with the values that the client may read, which is audited. */
 export type Detail = "brief" | "keys" | "values";
@@ -28,7 +36,7 @@ interface Item extends Pick<AffectedSecret, "path" | "from" | "along" | "notes">
   /** Undefined if it follows from whether the secret exists. */
   readonly kind: AffectedSecret["kind"] | undefined;
   /** Compares the keys with those of the secret, or of its source. Undefined if the request does not name keys. */
-  readonly compare: ((stored: Values) => readonly Entry[]) | undefined;
+  readonly compare: ((stored: Values, place: SecretPlace) => readonly Entry[]) | undefined;
 }
 
 const MALFORMED = ["invalid_field", "invalid_path", "invalid_request"];
@@ -86,7 +94,7 @@ async function describe(viewer: Viewer, found: FoundRequest, write: HeldWrite, d
   const secrets: JsonMembers[] = [];
   const along: string[] = [];
   let [more, hasValues] = [0, false];
-  for (const item of await itemsOf(write)) {
+  for (const item of await itemsOf(scope, write)) {
     await scope.tx.pacer.step();
     // The values of a copy are those of its source.
     const [place, source] = [secretAt(scope, item.path), secretAt(scope, item.from ?? item.path)];
@@ -113,7 +121,7 @@ async function secretBody(
   detail: Detail,
 ): Promise<{ readonly body: JsonMembers; readonly hasValues: boolean }> {
   const { values } = await readSecret(source);
-  const entries = item.compare?.(values ?? new Map());
+  const entries = item.compare?.(values ?? new Map(), source);
   const keys = entries?.flatMap((entry) => keyBody(entry, isReader, detail === "values"));
   const shown = detail === "brief" ? keys?.slice(0, BRIEF.keys) : keys;
   const body = {
@@ -126,13 +134,16 @@ async function secretBody(
   return { body, hasValues: isReader && entries?.some(({ before, after }) => before ?? after) === true };
 }
 
-async function itemsOf(write: HeldWrite): Promise<readonly Item[]> {
+async function itemsOf(scope: SecretScope, write: HeldWrite): Promise<readonly Item[]> {
   const { target, route, operation, body, payload, comparison } = write;
   if (payload.change !== undefined) {
-    return editsOf(body?.get("secrets")).map(({ path, keys }) => ({
-      path,
-      kind: undefined,
-      compare: (stored) => [...keys].map(([name, after]) => keyEntry(name, stored.get(name), after)),
+    return editsOf(body?.get("secrets")).map((edit) => ({
+      path: edit.path,
+      kind: edit.revertTo === 0 ? "removed" : undefined,
+      compare: (stored, place) =>
+        isRevert(edit)
+          ? revertEntries(scope, place, edit, stored)
+          : [...edit.keys].map(([name, after]) => keyEntry(name, stored.get(name), after)),
     }));
   }
   if (route.comparison?.contents !== undefined) {

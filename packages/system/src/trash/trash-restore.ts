@@ -178,7 +178,7 @@ async function restore(
 
 async function restoreRows(
   { dependencies, identities, mounts, trash }: Services,
-  { transaction: tx, nowMs, presentMs, entropy, others, prepared }: SystemContext,
+  { transaction: tx, nowMs, presentMs, entropy, others, prepared, token }: SystemContext,
   { entry, path, mount, rule, isMountTrashed }: DeletedObject & { readonly owner: "engine" },
 ): Promise<RestoreReport | typeof NEEDS_PREPARE> {
   if (isMountTrashed) {
@@ -194,6 +194,7 @@ async function restoreRows(
     nowMs,
     presentMs,
     entropy,
+    client: { displayName: token.displayName, entityId: token.entityId },
     mountWith: mounts.finder(tx),
     others: present(others, "a restore asks the policies"),
     prepared: id === entry.id ? value : undefined,

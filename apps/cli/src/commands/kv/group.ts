@@ -47,6 +47,10 @@ export const KV_COMMANDS: Commands = {
     summary: "List the secrets in a folder",
     load: async () => (await import("./list.ts")).kvList,
   },
+  "kv log": {
+    summary: "List the changes of a folder",
+    load: async () => (await import("./log.ts")).kvLog,
+  },
   "kv metadata delete": {
     summary: "Delete a secret with all its versions",
     load: async () => (await import("./metadata-delete.ts")).kvMetadataDelete,
@@ -94,6 +98,10 @@ export const KV_COMMANDS: Commands = {
   "kv references": {
     summary: "Show a secret's sources and followers",
     load: async () => (await import("./references.ts")).kvReferences,
+  },
+  "kv revert": {
+    summary: "Undo a change",
+    load: async () => (await import("./log.ts")).kvRevert,
   },
   "kv rollback": {
     summary: "Restore an old version as the newest",

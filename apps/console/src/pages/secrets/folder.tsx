@@ -1,4 +1,4 @@
-import { Columns3, FileKey, Folder as FolderIcon, Plus, SearchX } from "lucide-react";
+import { Columns3, FileKey, Folder as FolderIcon, History, Plus, SearchX } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useRules } from "../../api/rules.ts";
 import { LinkButton } from "../../components/button.tsx";
@@ -28,6 +28,9 @@ export function Folder({ entry }: { readonly entry: Entry }): ReactNode {
     <div className="row">
       {!isCubbyhole(entry.mount) && mayBelow(data, "read") && (
         <LinkButton href={`${hrefOf(entry.path)}?view=compare`} icon={Columns3} text="Compare" />
+      )}
+      {!isCubbyhole(entry.mount) && mayBelow(apiPath(entry, "metadata"), "read") && (
+        <LinkButton href={`${hrefOf(entry.path)}?view=history`} icon={History} text="History" />
       )}
       <ShareButton entry={entry} />
       <TransferButton source={entry} />

@@ -17,6 +17,7 @@ import "./secrets.css";
 
 // A folder opens faster without the code of the other pages.
 const Compare = lazy(async () => ({ default: (await import("./compare.tsx")).Compare }), <Loading />);
+const History = lazy(async () => ({ default: (await import("./history.tsx")).History }), <Loading />);
 const Import = lazy(async () => ({ default: (await import("./import.tsx")).Import }), <Loading />);
 const NewSecret = lazy(async () => ({ default: (await import("./new-secret.tsx")).NewSecret }), <Loading />);
 const Secret = lazy(async () => ({ default: (await import("./secret.tsx")).Secret }), <Loading />);
@@ -57,6 +58,7 @@ function EntryPage({ entry }: { readonly entry: Entry }): ReactNode {
   const isFolder = entry.path.endsWith("/");
   if (view === "import") return <Import key={entry.path} entry={entry} />;
   if (!isFolder) return <Secret key={entry.path} entry={entry} />;
+  if (view === "history") return <History key={entry.path} folder={entry} />;
   if (view === "compare") return <Compare key={entry.path} folder={entry} />;
   return view === "new" ? <NewSecret key={entry.path} folder={entry} /> : <Folder entry={entry} />;
 }

@@ -9,7 +9,7 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
-import { readableVersion } from "../changes.ts";
+import { readableVersion } from "../find-version.ts";
 import type { KeyMetadata } from "../key-metadata.ts";
 import { KvRows } from "../kv-rows.ts";
 import { isListed, keepsKnownNames } from "./link-access.ts";

@@ -1,7 +1,7 @@
 /** Compares a follower with its sources. It checks no permission. */
 import type { JobMemory, JsonNode, StandingScope } from "@strongroom/logical";
 import { concatBytes, fromUtf8, utf8 } from "@strongroom/runtime";
-import { readableVersion } from "../changes.ts";
+import { readableVersion } from "../find-version.ts";
 import { KvRows } from "../kv-rows.ts";
 import { MAX_VERSION_BYTES } from "../size.ts";
 import {
