@@ -40,6 +40,7 @@ describe("a folder", () => {
     await shows(rows("Folders"), ["secret", "shop", "dev", "prod"]);
     expect(actions()).toEqual([
       "Compare",
+      "History",
       "Share",
       "Rename",
       "Copy or move",
