@@ -79,7 +79,7 @@ async function share(table: RouteTable): Promise<Body> {
 
 async function protection(table: RouteTable): Promise<Body> {
   const { folder } = await share(table);
-  return { path: `${folder}prod`, approvers: [await idOf(table, "entity")], approvals: 1, direct: [] };
+  return { path: `${String(folder)}prod`, approvers: [await idOf(table, "entity")], approvals: 1, direct: [] };
 }
 
 async function formerShare(table: RouteTable): Promise<Body> {

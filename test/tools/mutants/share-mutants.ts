@@ -25,7 +25,7 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: "packages/core/src/pipeline/protection.ts", test: PROTECTIONS }, [
     ["direct-writer-unprotects", "a direct writer ends a protection", "met.isWeakened || "],
   ]),
-  ...mutantsOf({ file: "packages/core/src/pipeline/emergency.ts", test: PROTECTIONS }, [
+  ...mutantsOf({ file: "packages/core/src/pipeline/emergency-claim.ts", test: PROTECTIONS }, [
     ["emergency-without-sudo", "any writer passes a protection with a reason", "acl.root ? [] : protections", "[]"],
   ]),
   ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: PROTECTIONS }, [

@@ -78,6 +78,7 @@ export function hasCode(error: unknown, ...codes: readonly string[]): error is A
 export const refusals: EventTarget = new EventTarget();
 
 const METHODS = { read: "GET", list: "GET", scan: "GET", update: "POST", patch: "PATCH", delete: "DELETE" } as const;
+const GATED: ReadonlySet<string | null> = new Set(["approval_required", "protected_folder"]);
 /** A login may wait 75 s for a push message. */
 const TIMEOUT_MS = 90_000;
 
@@ -91,7 +92,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
     ...(approvalReason === undefined
       ? { "strongroom-gate": "refuse" }
       : { "strongroom-reason": encodeURIComponent(approvalReason.toWellFormed()) }),
-    ...(call.emergencyReason && { "strongroom-emergency": encodeURIComponent(call.emergencyReason.toWellFormed()) }),
+    ...emergencyHeader(call),
     ...(token !== "" && { "x-vault-token": token }),
     ...(namespace !== "" && { "x-vault-namespace": namespace }),
     ...(call.wrapTtl !== undefined && { "x-vault-wrap-ttl": call.wrapTtl }),
@@ -117,10 +118,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   const parsed: Json = text === "" ? null : isJson ? (call.exact ? parseResponse : JSON.parse)(text) : text;
   if (isExpected(response)) return parsed as T;
   // No gate holds a batch.
-  if (
-    ["approval_required", "protected_folder"].includes(response.headers.get("strongroom-subcode") ?? "") &&
-    !/(?:^|\/)batch-(?:read|write)$/.test(path)
-  ) {
+  if (GATED.has(response.headers.get("strongroom-subcode")) && !/(?:^|\/)batch-(?:read|write)$/.test(path)) {
     throw new GatedError(messageOf(parsed, response.status), { ...call, namespace });
   }
   if (response.status === 403 && call.token === undefined) refusals.dispatchEvent(new Event("refused"));
@@ -172,4 +170,8 @@ function messageOf(body: Json, status: number): string {
   const errors = isObject(body) && Array.isArray(body["errors"]) ? body["errors"].map(String) : [];
   const lines = errors.map((text) => text.replace(/^\d+ errors? occurred:\s+\* /, "").trim());
   return lines.join("\n") || (status === 404 ? "Nothing exists at this path." : `The node answered with ${status}.`);
+}
+
+function emergencyHeader({ emergencyReason: reason }: Call): Record<string, string> {
+  return reason === undefined ? {} : { "strongroom-emergency": encodeURIComponent(reason.toWellFormed()) };
 }

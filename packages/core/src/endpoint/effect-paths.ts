@@ -127,7 +127,8 @@ function ask<T>(
   call: (context: SystemTouchContext, fields: ReturnType<typeof fieldsOf>) => T,
 ): T | undefined {
   const { match, mount } = target;
-  if (match === undefined || (effect.names ?? effect.touches ?? effect.changes) === undefined) return undefined;
+  const isStatic = effect.names === undefined && effect.touches === undefined && effect.changes === undefined;
+  if (match === undefined || isStatic) return undefined;
   return inNamespace(tx, namespace, () => {
     const context: SystemTouchContext = {
       transaction: tx,

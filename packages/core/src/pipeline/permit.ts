@@ -15,7 +15,7 @@ import { PermissionDeniedError } from "../request/errors.ts";
 import { APPROVAL_TTL_SECONDS } from "../shares/share-rules.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { Authorization } from "./authorize.ts";
-import { claimsEmergency, type Emergency, emergencyOf } from "./emergency.ts";
+import { claimsEmergency, type Emergency, emergencyOf } from "./emergency-claim.ts";
 import { requireImport } from "./import-route.ts";
 import { factorsToAsk, holdingProtections } from "./protection.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
