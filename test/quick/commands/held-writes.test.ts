@@ -85,3 +85,40 @@ describe("a held write", () => {
     expect(await state()).toContain("second");
   });
 });
+
+describe("a command that writes secrets", () => {
+  it("exits with 3 when it is held, and its approval applies it", async () => {
+    const site = await Site.open();
+    const all = 'capabilities = ["create", "read", "update", "patch", "delete", "list"]';
+    const writes = GATE.replace(
+      "identity",
+      'controlled_capabilities = ["create", "update", "patch", "delete"] identity',
+    );
+    await site.write("sys/policies/acl/writer", { policy: `path "secret/*" { ${all} ${writes} }` });
+    await site.policy("approver", { "sys/control-group/authorize": "update" });
+    const [ann, bob] = [await site.person("ann", ["writer"]), await site.person("bob", ["approver"])];
+    await site.write("identity/group", { name: "security", member_entity_ids: [bob.id] });
+    const steps: readonly (readonly [line: string, check: string, shown: string])[] = [
+      ["put % secret/a/db k=1", "get -field=k secret/a/db", "1"],
+      ["patch % secret/a/db k=2", "get -field=k secret/a/db", "2"],
+      ["rollback % -version=1 secret/a/db", "get -field=k secret/a/db", "1"],
+      ["delete % secret/a/db", "get -field=k secret/a/db", ""],
+      ["undelete % -versions=3 secret/a/db", "get -field=k secret/a/db", "1"],
+      ["destroy % -versions=2 secret/a/db", "get -field=k -version=2 secret/a/db", ""],
+      ["metadata put % -max-versions=7 secret/a/db", "metadata get -field=max_versions secret/a/db", "7"],
+      ["copy % secret/a/db secret/a/copy", "get -field=k secret/a/copy", "1"],
+      ["move % secret/a/ secret/b/", "get -field=k secret/b/copy", "1"],
+      ["rotation set % -period=48h -key=k secret/b/db", "rotation get -field=key secret/b/db", "k"],
+      ["rotate % secret/b/db", "metadata get -field=current_version secret/b/db", "4"],
+      ["metadata delete % secret/b/copy", "get -field=k secret/b/copy", ""],
+    ];
+    for (const [line, check, shown] of steps) {
+      const held = await site.run({ line: `kv ${line.replace("%", "-approval-reason=why")}`, token: ann.token });
+      expect(held, line).toMatchObject({ code: 3, err: expect.stringContaining("The last approval applies it") });
+      expect((await site.run(`kv ${check}`)).out, line).not.toBe(shown);
+      const approved = await site.run({ line: /use: strongroom (.*)/.exec(held.err)?.[1] ?? "", token: bob.token });
+      expect(approved, line).toMatchObject({ code: 0, out: expect.stringMatching(/State +applied/) });
+      expect((await site.run(`kv ${check}`)).out, line).toBe(shown);
+    }
+  });
+});

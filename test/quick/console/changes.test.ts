@@ -1,4 +1,5 @@
 /** Edits, imports and promotions are saved as one change, with or without an approval. */
+import { wrapOf } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { actions, address, commands, confirm, fill, press, rows, sees, shows, title } from "./page.ts";
 import { Site } from "./site.ts";
@@ -180,5 +181,30 @@ describe("a comparison", () => {
     await site.open("secrets/secret/view/?view=compare", token);
     await fill({ "Promote from": "a/", To: "b/" });
     await shows(rows("Comparison"), [expect.anything(), "GAP | value A | missing", "OWN | missing | value A"]);
+  });
+});
+
+describe("a held deletion", () => {
+  const held = async (operation: "delete" | "update", path: string, body?: object) =>
+    `approvals/${wrapOf(await site.callAs("ann", operation, `secret/${path}`, body && { body })).accessor}`;
+
+  it("is applied by its approval, and its result stands first for its author and its approver", async () => {
+    await approve(await held("update", "data/shop/prod/old", { data: { user: "app" } }));
+    const refused = await held("delete", "metadata/shop/prod/old");
+    const deletion = await held("delete", "data/shop/prod/old");
+    site.time.advance(1000);
+    await approve(deletion);
+    site.time.advance(1000);
+    await site.callAs("bob", "update", "sys/approvals/refuse", { body: { accessor: refused.split("/").at(-1) } });
+    const newest = [/refused$/, /^Delete .*applied$/, /^Create .*old: written user.*applied$/];
+    const expected = newest.map((text) => expect.stringMatching(text));
+    await open("");
+    await expect.poll(async () => (await rows("Results of your changes")()).slice(0, 3)).toEqual(expected);
+    await open("approvals", "bob");
+    await expect.poll(async () => (await rows("Your recent decisions")()).slice(0, 3)).toEqual(expected);
+    await open(deletion);
+    await sees("The change was applied.");
+    await open(await held("update", "undelete/shop/prod/old", { versions: [1] }), "bob");
+    await sees("Version 1 is the current one, and is deleted.", "has the key user.");
   });
 });

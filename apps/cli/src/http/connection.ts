@@ -99,9 +99,9 @@ export const CONNECTION_FLAGS = {
   "approval-reason": {
     kind: "string",
     value: "TEXT",
-    help: "If the request needs approval, ask for it with this reason.",
+    help: "If the request needs approval, ask for it with this reason. The command then exits with 3.",
   },
-  "approval-wait": { kind: "switch", help: "Wait for that approval, and then run the request." },
+  "approval-wait": { kind: "switch", help: "Wait for that approval, and print the result." },
   emergency: {
     kind: "string",
     value: "REASON",

@@ -75,8 +75,11 @@ export async function attempt(world: World, write: Write, change: Change): Promi
   const send = (step: string, token: string) => world.ask("update", `${world.home}sys/${step}`, { token, body: held });
   if ((await send("approvals/run", officer)).result !== undefined || (await look()) !== before)
     throw new Violation(`${about} has run without an approval`);
-  await send("control-group/authorize", warden);
+  const approval = await send("control-group/authorize", warden);
+  const approved = await look();
   const answer = await send("approvals/run", officer);
+  if (write === "secret" && (approval.data["state"] === "approved" || (await look()) !== approved))
+    throw new Violation(`${about} is not applied by its approval alone`);
   if (answer.code === "permission_denied") throw new Violation(`${about} is approved, but cannot run: ${answer.text}`);
   if (answer.result === undefined) await send("approvals/withdraw", officer);
   else world.tally.reached("a gated write runs after its approval");
