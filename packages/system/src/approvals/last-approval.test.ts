@@ -15,6 +15,16 @@ const NEXT = { data: { password: "next" } };
 const ALL = 'capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"]';
 const GATE = 'control_group = { factor "sec" { identity { group_names = ["security"] approvals = 1 } } }';
 
+const LINK = {
+  direction: "mirror",
+  service: "aws",
+  region: "eu-west-1",
+  endpoint: "http://127.0.0.1:1",
+  access_key: "id",
+  secret_key: "key",
+  policies: ["own"],
+};
+
 let world: MemoryCluster;
 beforeEach(async () => {
   world = await approvalScene();
@@ -145,6 +155,25 @@ describe("the last approval", () => {
     await expect.poll(() => world.pass(1).then(currentVersion), { timeout: 20_000 }).toBe(2);
     await world.pass(60);
     expect([calls, await currentVersion()]).toEqual([1, 2]);
+  });
+
+  it.each<[string, Body]>([
+    ["secret/references/prod/db", { keys: { a: "secret/db#password" } }],
+    ["secret/rotation/prod/db", { period: "720h", key: "value", webhook_url: "http://127.0.0.1:1" }],
+    ["secret/links/aws", { ...LINK, folder: "prod" }],
+  ])("sets %s for an author who has logged out, and it stops with her user", async (path, body) => {
+    await world.policy("own", `path "secret/*" { ${ALL} }`);
+    await world.put("prod/db");
+    await world.write("sys/protections/secret/prod", { approvers: ["bob"] });
+    const { accessor: id } = await hold("update", path, body);
+    await world.callAs("ann", "update", "auth/token/revoke-self");
+    await world.runTasks("lease-expiry", "token-sweep");
+    expect(await approve(id)).toMatchObject({ state: "done" });
+    const standing = async () => JSON.stringify(await world.read(path));
+    expect(await standing()).toContain(world.id("ann"));
+    expect(await standing()).not.toContain("is deleted");
+    await world.call("delete", "auth/userpass/users/ann");
+    expect(await standing()).toContain("with which its owner logged in, is deleted");
   });
 
   it("applies the write of an application", async () => {

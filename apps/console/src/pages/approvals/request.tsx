@@ -153,7 +153,8 @@ function Outcome({ request }: { readonly request: HeldRequest }): ReactNode {
 function Details({ request }: { readonly request: HeldRequest }): ReactNode {
   const { group, request_data: data, authorizations, ended, state } = request;
   const keys = request.secret?.keys;
-  const isDescribed = request.effect?.secrets.some((each) => each.keys !== null);
+  const isDescribed =
+    request.request_path === "sys/change" || request.effect?.secrets.some((each) => each.keys !== null);
   const parameters = group || keys || isDescribed ? [] : Object.entries(data ?? {});
   return (
     <Card title="Request" actions={<StateBadge request={request} />}>
