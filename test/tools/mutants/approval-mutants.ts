@@ -135,8 +135,10 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
       "&& false)",
     ],
   ]),
+  ...mutantsOf(unit("last-approval", CHANGE), [
+    ["change-applied-early", "the first approval applies a change", '&& requests.stateOf(request) === "approved"'],
+  ]),
   ...mutantsOf(unit("held-change", CHANGE), [
-    ["change-applied-early", "the first approval applies a change", '|| requests.stateOf(request) !== "approved"'],
     [
       "change-passes-new-gate",
       "old approvals apply a change that meets a further gate",
