@@ -1,9 +1,12 @@
 /** `sys/revert`: undoes a change of the log. It names the versions, and `sys/change` checks and writes them (ADR 142). */
 import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import { CHANGE_ID } from "@strongroom/core/history";
 import { checkBodyPath, formatTimestamp, invalidField, refused } from "@strongroom/logical";
-import { utf8 } from "@strongroom/runtime";
-import type { SecretScope } from "../approvals/secret-place.ts";
+import { present, utf8 } from "@strongroom/runtime";
+import { conflictOfRevert } from "../approvals/change-revert.ts";
+import { readSecret, type SecretScope, secretAt } from "../approvals/secret-place.ts";
 import { MAX_WRITES, requireBatchClient } from "../batch/batch-write.ts";
+import { logPage } from "./log-page.ts";
 import { ChangeReader, type LoggedChange, type ShownSecret, valuesPath } from "./logged-change.ts";
 
 const MOVE_BACK = "move it back with `strongroom kv move`";
@@ -32,10 +35,12 @@ export function revertPath(services: SecretScope["services"], systems: () => rea
     },
     operations: {
       read: {
-        summary: "Show the change that a revert would undo.",
+        summary: "Show the change that a revert would undo, or why it would fail.",
         async handler(context, fields) {
           const reader = new ChangeReader({ services, systems: systems() }, context);
-          return { kind: "data", data: await reader.bodyOf(await revertible(reader, fields.get("change"))) };
+          const change = await revertible(reader, fields.get("change"));
+          await requireLatest(reader.scope, change);
+          return { kind: "data", data: await reader.bodyOf(change) };
         },
       },
       update: {
@@ -65,8 +70,10 @@ export function revertPath(services: SecretScope["services"], systems: () => rea
 async function revertible(reader: ChangeReader, id: string): Promise<LoggedChange> {
   if (id === "") throw invalidField("change must be the ID of a change, as `strongroom kv log` shows it");
   checkBodyPath(id);
-  const change = await reader.find(id);
-  if (change === undefined) throw refused("there is no such change that this token may see");
+  const found = await reader.find(id);
+  if (found === undefined)
+    throw refused("there is no such change that this token may see: give an ID from `strongroom kv log`");
+  const change = CHANGE_ID.test(id) ? found : await changeOfVersion(reader, found);
   const { secrets, isWhole } = change;
   if (!isWhole)
     throw refused("the change has further secrets, which are gone, in another namespace or hidden from this token");
@@ -77,6 +84,36 @@ async function revertible(reader: ChangeReader, id: string): Promise<LoggedChang
   }
   if (secrets.length > MAX_WRITES) throw refused(`a revert takes at most ${MAX_WRITES} secrets`);
   return change;
+}
+
+/** Returns the change that has written a version, as the log lists it. Throws `LogicalError` if that has further secrets. */
+async function changeOfVersion(reader: ChangeReader, own: LoggedChange): Promise<LoggedChange> {
+  const { mount, name, operation, versions } = present(own.secrets[0], "a version has its secret");
+  const question = { mount, secret: name, folder: undefined, beforeMs: own.timeMs + 1, limit: 1 };
+  const writesIt = (each: ShownSecret): boolean =>
+    each.versions?.current === versions?.current && [operation, "revert"].includes(each.operation);
+  const change = (await logPage(reader, question)).changes.find(({ secrets }) => secrets.some(writesIt)) ?? own;
+  if (change.isWhole) return change;
+  throw refused(
+    `${own.id} is only a part of the change ${change.id}: revert that, or use \`strongroom kv rollback\` for this secret alone`,
+  );
+}
+
+/** Throws `LogicalError` for the first conflict that the revert would meet. */
+async function requireLatest(scope: SecretScope, { secrets }: LoggedChange): Promise<void> {
+  for (const { mount, name, versions } of secrets) {
+    const path = valuesPath(mount, name);
+    const place = secretAt(scope, path);
+    if (place === undefined || versions?.before === undefined) continue;
+    const { current: version, createdMs, before: revertTo } = versions;
+    const edit = { path, version, createdTime: formatTimestamp(createdMs), keys: new Map(), revertTo };
+    const conflict = conflictOfRevert(scope, place, edit, await readSecret(place));
+    if (conflict !== undefined)
+      throw refused(
+        `this change can no longer be reverted (${conflict}). \`strongroom kv rollback\` writes any kept version again`,
+        "object_changed",
+      );
+  }
 }
 
 function editOf({ mount, name, versions }: ShownSecret): object {
