@@ -31,6 +31,7 @@ export interface ChangeLogHooks {
     survey(survey: VersionSurvey): Promise<void>;
     /** Returns the numbers of a secret's versions with the times of their creation. */
     timesOf(storage: RowReader, name: string): ReadonlyMap<number, number>;
+    /** Returns undefined unless the version is kept, and was a change of this secret. */
     describe(context: Mounted & Pick<RequestContext, "nowMs">, name: string, version: number): KeptVersion | undefined;
     /** Returns the JSON of a version whose data is still stored. */
     dataOf(

@@ -17,6 +17,8 @@ export interface LoggedChange {
   /** Empty if it is unknown. */
   readonly actor: string;
   readonly entity_id: string;
+  /** The present name of the author's entity, or of its login. Empty if it has none in this namespace. */
+  readonly entity_name: string;
   readonly approved_by: readonly { readonly entity_id: string; readonly entity_name: string }[];
   readonly reason: string;
   readonly emergency: boolean;
@@ -44,6 +46,11 @@ export async function readLog(
     if (after === "" || changes.length >= limit)
       return { changes: changes.slice(0, limit), hasMore: after !== "" || changes.length > limit };
   }
+}
+
+/** Adds the person or the role to a display name that does not say it. */
+export function authorText({ actor, entity_name: name }: LoggedChange): string {
+  return name === "" || actor === name || actor.endsWith(`-${name}`) ? actor : `${actor} (${name})`;
 }
 
 export function keysText({ keys, more_keys: hasMore }: LoggedSecret): string {

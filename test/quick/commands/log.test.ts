@@ -114,6 +114,29 @@ describe("kv log", () => {
     expect(await lines("stored/shop/live/")).toEqual(["patch shop/live/db null"]);
   });
 
+  it("has a copy as one change at its own time, without the versions of its source", async () => {
+    const { run, log, lines, approve } = await open();
+    await run("kv patch secret/shop/dev/db URL=new");
+    await run("kv copy secret/shop/dev/db secret/shop/test/db", "ann");
+    await run("kv copy -approval-reason=launch secret/shop/dev/db secret/shop/prod/copy", "ann");
+    await approve();
+    expect(await log("secret/shop/prod/copy")).toMatchObject([{ approved_by: [{ entity_name: "bob" }] }]);
+    expect(await log("secret/shop/test/")).toMatchObject([{ time: expect.stringContaining("00:00:02") }]);
+    await run("kv patch secret/shop/test/db URL=own", "ann");
+    expect(await lines("secret/shop/test/")).toEqual(["patch shop/test/db URL", "copy shop/test/db null"]);
+  });
+
+  it("names the role of a pipeline", async () => {
+    const { site, run } = await open();
+    await site.write("sys/auth/approle", { type: "approle" });
+    const { data } = await site.json<{ data: Record<string, string> }>(
+      "kv share -format=json -app=approle secret/shop/dev ci editor",
+    );
+    const login = `write -field=token auth/approle/login role_id=${data["role_id"]} secret_id=${data["secret_id"]}`;
+    await site.run({ line: "kv patch secret/shop/dev/db URL=new", token: (await run(login)).out.trim() });
+    expect((await run("kv log secret/shop/dev/", "ann")).out).toContain("approle (auth/approle/role/ci)");
+  });
+
   it("marks an emergency, also in an engine without versions", async () => {
     const { site, run, log } = await open();
     await site.write("sys/mounts/plain", { type: "kv" });
@@ -200,8 +223,23 @@ describe("kv revert", () => {
     await writeBoth({ URL: "bad" });
     const id = await lastId("shop/");
     await run(later);
+    for (const line of [`kv revert -plan ${id}`, `kv revert ${id}`, `write sys/revert change=${id}`])
+      expect(await run(line)).toMatchObject({ code: 2, err: expect.stringContaining(reason) });
     expect(await run(`kv revert ${id}`, "ann")).toMatchObject({ code: 2, err: expect.stringContaining(reason) });
     expect(await site.get("shop/dev/db")).toEqual({ URL: "bad" });
+  });
+
+  it("takes a version for its whole change, and never for a part of one", async () => {
+    const { site, run, lastId, approve, writeBoth } = await open();
+    await writeBoth({ URL: "bad" });
+    const err = expect.stringContaining(`only a part of the change ${await lastId("shop/")}`);
+    expect(await run("kv revert secret/shop/dev/db@2", "ann")).toMatchObject({ code: 2, err });
+    expect(await site.get("shop/dev/db")).toEqual({ URL: "bad" });
+    await run("kv patch -approval-reason=OPS-7 secret/shop/prod/db URL=new", "ann");
+    await approve();
+    expect((await run("kv revert -plan secret/shop/prod/db@2", "ann")).out).toMatch(/bob +OPS-7/);
+    expect(await run("kv revert secret/shop/prod/db@2")).toMatchObject({ code: 0 });
+    expect(await site.get("shop/prod/db")).toMatchObject({ URL: "old" });
   });
 
   it.each(["patch secret/shop/prod/db PASSWORD=bad", "delete secret/shop/prod/db"])(

@@ -10,6 +10,7 @@ export interface Version {
   readonly replaced?: Data | undefined;
   /** The same for all versions that one request has written. A copy has none. */
   change?: number | undefined;
+  readonly isCopied?: true;
 }
 
 export interface Source {
@@ -137,7 +138,8 @@ export class Ledger {
     for (const original of this.within(from)) {
       const copy = this.at(renamed(original.name, from, to));
       copy.current = original.current;
-      for (const [number, version] of original.versions) copy.versions.set(number, { ...version, change: undefined });
+      for (const [number, version] of original.versions)
+        copy.versions.set(number, { ...version, change: undefined, isCopied: true });
       copy.dropOldVersions();
       for (const who of original.readers) copy.readers.add(who);
       for (const who of original.knowers) copy.knowers.add(who);

@@ -9,7 +9,7 @@ export async function logOf({ server }: Team, path: string): Promise<readonly Lo
   return (await server.read<{ changes: readonly LoggedChange[] }>("sys/changes", { path, limit: "500" })).changes ?? [];
 }
 
-/** Throws `Violation` unless the log has each kept version, each change in a protected folder, and no value. */
+/** Throws `Violation` unless the log has each kept version that no copy has brought, each change in a protected folder, and no value. */
 export async function judgeLog(
   team: Team,
   { name, hasVersions, versions, protectedChanges }: Secret,
@@ -18,7 +18,8 @@ export async function judgeLog(
   const changes = await logOf(team, name);
   if (/<\d+>/.test(JSON.stringify(changes))) throw new Violation(`the log of ${name} shows a value`);
   const numbers = new Set(changes.flatMap(({ secrets }) => secrets.map(({ version }) => version)));
-  const missing = hasVersions && exists ? versions.keys().find((number) => !numbers.has(number)) : undefined;
+  const written = [...versions].flatMap(([number, { isCopied }]) => (isCopied ? [] : number));
+  const missing = hasVersions && exists ? written.find((number) => !numbers.has(number)) : undefined;
   if (missing !== undefined) throw new Violation(`the log of ${name} lacks version ${missing}`);
   const left = changes.map(({ entity_id: id, approved_by: approvers }) =>
     [id, ...approvers.map((each) => each.entity_name)].join(),

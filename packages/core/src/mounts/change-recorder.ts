@@ -38,7 +38,7 @@ interface RecorderParts {
 }
 
 /** No version tells of these, and a move can take the protection of its folder along. */
-const ALWAYS_LOGGED = ["revert", "move-in", "move-out"];
+const ALWAYS_LOGGED = ["revert", "copy", "move-in", "move-out"];
 const INDEXES_MAX = 16;
 /** The characters for the two lists of keys: of each secret, and of all. */
 const KEYS_OF_A_SECRET = 8192;

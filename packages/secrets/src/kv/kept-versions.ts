@@ -43,6 +43,8 @@ function describe(context: Context, name: string, current: number): KeptVersion 
   if (metadata === undefined || record === undefined) return undefined;
   const { createdMs } = record;
   const author = authorOfVersion(decodeAuthors(metadata.authors), current);
+  // A copy keeps the times of its source's versions, at which nothing happened to this secret. Its row is the change.
+  if (author?.operation === "copy") return undefined;
   const previous = metadata.versions.get(current - 1);
   const before = previous !== undefined && isDeleted(previous, createdMs) ? 0 : current - 1;
   const operation = author?.operation ?? "write";

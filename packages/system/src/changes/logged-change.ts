@@ -14,6 +14,7 @@ import { engineContextOf } from "@strongroom/core/pipeline";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type RequestContext } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { type AuthMounts, authMountsOf, personOf } from "../access/login-names.ts";
 import { mayReadSecret, maySeeSecretKeys, type SecretScope, secretAt } from "../approvals/secret-place.ts";
 
 export interface ShownSecret extends Omit<ChangedSecret, "mountUuid" | "path"> {
@@ -40,6 +41,7 @@ export class ChangeReader {
   readonly scope: SecretScope;
   readonly #context: SystemContext;
   readonly #history: SecretHistory;
+  #authMounts: AuthMounts | undefined;
 
   constructor(parts: Pick<SecretScope, "services" | "systems">, context: SystemContext) {
     const { transaction: tx, nowMs, bearer, request, namespace: home } = context;
@@ -121,6 +123,7 @@ export class ChangeReader {
       time: formatTimestamp(timeMs),
       actor: client?.displayName ?? "",
       entity_id: client?.entityId ?? "",
+      entity_name: this.#nameOf(client?.entityId ?? ""),
       approved_by: approvedBy.map(({ entityId, name }) => ({ entity_id: entityId, entity_name: name })),
       reason,
       emergency: isEmergency,
@@ -128,6 +131,15 @@ export class ChangeReader {
       more_secrets: !isWhole,
       revertible: secrets.every(({ versions }) => versions?.before !== undefined),
     };
+  }
+
+  /** All logins of some methods have one display name, such as `approle`. Empty for an entity that the namespace does not have. */
+  #nameOf(entityId: string): string {
+    const { services, tx, home } = this.scope;
+    const entity = entityId === "" ? undefined : services.identities.entities.surviving(tx, entityId);
+    if (entity === undefined) return "";
+    this.#authMounts ??= authMountsOf(this.scope, home);
+    return personOf(this.#authMounts, entity);
   }
 
   /** Which keys differed tells of the values, so any other client learns at most those that were sent. */

@@ -1,7 +1,7 @@
 /** The commands `kv log` and `kv revert`. */
 import { parseTimeMs } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { approvalText, keysText, type LoggedChange, readLog } from "@strongroom/workflows/change-log";
+import { approvalText, authorText, keysText, type LoggedChange, readLog } from "@strongroom/workflows/change-log";
 import type { AppliedSecret } from "@strongroom/workflows/responses";
 import { LocalError } from "../../errors.ts";
 import { kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
@@ -92,8 +92,15 @@ function tableOf(changes: readonly LoggedChange[]): string {
     change.secrets.map((secret, index) => {
       const own = [secret.name, secret.operation, keysText(secret) || "-"];
       if (index > 0) return ["", "", "", ...own, "", ""];
-      const { id, time, actor, reason } = change;
-      return [id, `${time.slice(0, 19)}Z`, actor || "-", ...own, approvalText(change) || "-", reason || "-"];
+      const { id, time, reason } = change;
+      return [
+        id,
+        `${time.slice(0, 19)}Z`,
+        authorText(change) || "-",
+        ...own,
+        approvalText(change) || "-",
+        reason || "-",
+      ];
     }),
   );
   return escapedTable(HEADER, rows);

@@ -1,5 +1,5 @@
 /** The changes of a folder, each with a way to undo it. */
-import { approvalText, keysText, type LoggedChange, readLog } from "@strongroom/workflows/change-log";
+import { approvalText, authorText, keysText, type LoggedChange, readLog } from "@strongroom/workflows/change-log";
 import type { AppliedSecret } from "@strongroom/workflows/responses";
 import type { ReactNode } from "react";
 import { OutdatedError } from "../../api/outdated.ts";
@@ -47,7 +47,7 @@ export function History({ folder }: { readonly folder: Entry }): ReactNode {
               keyOf={({ id }) => id}
               columns={{
                 Time: ({ time }) => <Moment time={time} />,
-                Author: ({ actor }) => <Visible text={actor} />,
+                Author: (change) => <Visible text={authorText(change)} />,
                 Secrets: (change) => <Secrets change={change} below={folder.path} />,
                 "Approved by": (change) => <Visible text={approvalText(change)} />,
                 Reason: ({ reason }) => <Visible text={reason} />,
