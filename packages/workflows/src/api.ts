@@ -53,6 +53,12 @@ export function orDenied(error: unknown): undefined {
   if (!hasStatus(error, 403)) throw error;
 }
 
+/** True if the client has a capability on a path. False also if it may not ask. */
+export async function hasCapability(api: Api, path: string, capability: string): Promise<boolean> {
+  const reply = await write<{ capabilities: string[] }>(api, "sys/capabilities-self", { path }).catch(orDenied);
+  return (reply?.data?.capabilities ?? []).some((each) => each === "root" || each === capability);
+}
+
 /** Returns the server's own words for a refusal. The command's message also has the request. */
 export function reasonOf(error: unknown): string {
   const { refusal, message } = error as Error & { readonly refusal?: { readonly errors: readonly string[] } };

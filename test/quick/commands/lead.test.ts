@@ -233,7 +233,6 @@ describe("a lead's commands", () => {
       This is the plan. Nothing was changed.
       $ kv protect secret/shop/prod
       ! WARNING! Nobody approves their own requests, so lea cannot change or end this protection alone.
-      ! WARNING! Without a share or a policy for secret/shop/prod/, lea sees which keys change, but no values. To show them, add a share as viewer.
       Add lea as approver of secret/shop/prod/
       Success! secret/shop/prod/ requires approval for changes.
       Changes in secret/shop/prod/ need the approval of lea.
@@ -246,7 +245,6 @@ describe("a lead's commands", () => {
       Nobody writes directly in secret/shop/prod/.
       Unknown: the list may be incomplete, because only a token with update and sudo on sys/policies/who-can sees the access that policies give.
       $ kv protect -direct= secret/shop/prod
-      ! WARNING! Without a share or a policy for secret/shop/prod/, lea sees which keys change, but no values. To show them, add a share as viewer.
       Success! secret/shop/prod/ requires approval for changes.
       Changes in secret/shop/prod/ need the approval of lea.
       Nobody writes directly in secret/shop/prod/.
@@ -259,6 +257,17 @@ describe("a lead's commands", () => {
       Not searched: this token needs update on sys/expiring/mark/secret/data/shop/*."
     `);
     expect((await site.run(asLead("kv share -app=token secret/pay web viewer"))).code).toBe(2);
+  });
+
+  it("refuse a number of approvals that the lead could never get", async () => {
+    const { site, asLead } = await open();
+    for (const name of ["sam", "tom"]) await site.person(name);
+    const protect = (words: string) => site.run(asLead(`kv protect ${words}`));
+    const refusal = { code: 1, err: expect.stringContaining("For 2 approvals, name 3 approvers or a group.") };
+    expect(await protect("-approvals=2 secret/shop/prod lea sam")).toMatchObject(refusal);
+    expect((await protect("-plan secret/shop/prod lea")).err).toContain("lea cannot change or end this protection");
+    expect(await protect("-approvals=2 secret/shop/prod lea sam tom")).toMatchObject({ code: 0 });
+    expect(await protect("secret/shop/prod lea sam")).toMatchObject(refusal);
   });
 
   it("exit with 3 while the share of a group is left", async () => {

@@ -1,5 +1,5 @@
 /** Has the server give an application a credential for a folder: a token, or a role of an auth method. */
-import { type Api, list, orDenied, SharingError, write } from "../api.ts";
+import { type Api, hasCapability, list, orDenied, SharingError, write } from "../api.ts";
 import { type Folder, listPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
 import { loginMounts } from "./recipients.ts";
@@ -120,9 +120,7 @@ async function mustEnable(api: Api, method: Method, mount: string): Promise<bool
   if (method !== "approle") return false;
   const visible = (await loginMounts(api).catch(orDenied)) ?? [];
   if (visible.some(({ path }) => path === `auth/${mount}/`)) return false;
-  const path = `sys/auth/${mount}`;
-  const reply = await write<{ capabilities: string[] }>(api, "sys/capabilities-self", { path }).catch(orDenied);
-  return (reply?.data?.capabilities ?? []).some((each) => each === "root" || each === "sudo");
+  return await hasCapability(api, `sys/auth/${mount}`, "sudo");
 }
 
 /** An approval needs an entity, which only a login has. */

@@ -1,7 +1,7 @@
 /** Protects a folder, or ends that. A folder is protected while it has an approver. */
-import { type Api, orDenied, read, SharingError } from "../api.ts";
+import { type Api, hasCapability, orDenied, read, SharingError } from "../api.ts";
 import { membersOf } from "./directory.ts";
-import type { Folder } from "./folder.ts";
+import { type Folder, valuesPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
 import { directWriters, sendProtection } from "./protection.ts";
 import { requireHolder } from "./recipients.ts";
@@ -50,8 +50,9 @@ export async function requireApproval(api: Api, wish: ProtectionWish): Promise<O
   const present = approversAt(shares, folder);
   const given: Named[] = [];
   for (const name of wish.approvers) given.push(await findNamed(api, name, wish));
-  const self = given.length + present.length === 0 ? await caller(api, folder) : undefined;
-  if (self !== undefined) given.push({ to: self, key: self.id });
+  const { entity_id: callerId = "" } =
+    (await read<{ entity_id?: string }>(api, "auth/token/lookup-self").catch(orDenied)) ?? {};
+  if (given.length + present.length === 0) given.push({ to: await caller(api, folder, callerId), key: callerId });
   const approvers = [...new Map((given.length > 0 ? given : present).map(({ to }) => [to.id, to])).values()];
   // The new ones come first, so that the folder is protected at every moment.
   const steps = [
@@ -62,13 +63,15 @@ export async function requireApproval(api: Api, wish: ProtectionWish): Promise<O
   ];
   const before = protections?.find((each) => each.folder === folder);
   const { texts, direct, writers } = await settingsOf(api, wish, before);
+  const self = approvers.find(({ id }) => id === callerId);
+  const isChosen = given.length > 0 || wish.approvals !== undefined;
+  const needed = wish.approvals ?? before?.approvals ?? 1;
+  const isReader = self !== undefined && (await hasCapability(api, `${valuesPath(wish.folder)}*`, "read"));
   const notes = [
     ...folderWarnings,
     ...stuckEditors(shares, folder, approvers, ({ id }) => writers.some((each) => each.id === id)),
-    ...(self
-      ? [`Nobody approves their own requests, so ${named(self)} cannot change or end this protection alone.`]
-      : []),
-    ...(await blindApprovers(api, shares, folder, approvers)),
+    ...(self && isChosen ? await lockoutNotes(api, folder, self, { approvers, needed }) : []),
+    ...(await blindApprovers(api, shares, folder, isReader ? approvers.filter((each) => each !== self) : approvers)),
     ...(protections === undefined ? [] : await inputNotes(api, folder)),
   ];
   if (protections === undefined) return await nameOneByOne(api, wish, steps, notes);
@@ -152,8 +155,26 @@ function approversAt(shares: readonly Share[], path: string): readonly Share[] {
   return shares.filter(({ folder, role }) => folder === path && role === "approver");
 }
 
-async function caller(api: Api, folder: string): Promise<Recipient> {
-  const { entity_id: id = "" } = (await read<{ entity_id?: string }>(api, "auth/token/lookup-self")) ?? {};
+/**
+ * For an approver who protects the folder, and whom too few others could approve. Throws `SharingError` if the number of approvals
+ * causes that, and the caller could not take it back in an emergency.
+ */
+async function lockoutNotes(
+  api: Api,
+  folder: string,
+  self: Recipient,
+  { approvers, needed }: { readonly approvers: readonly Recipient[]; readonly needed: number },
+): Promise<readonly string[]> {
+  if (approvers.length > needed || approvers.some(({ kind }) => kind !== "person")) return [];
+  const own = `Nobody approves their own requests, so ${named(self)}`;
+  if (needed > 1 && !(await hasCapability(api, `sys/shares/${folder}approver:*`, "sudo")))
+    throw new SharingError(
+      `${own} could never change this protection again. For ${needed} approvals, name ${needed + 1} approvers or a group.`,
+    );
+  return [`${own} cannot change or end this protection alone.`];
+}
+
+async function caller(api: Api, folder: string, id: string): Promise<Recipient> {
   const { found } = await listShares(api, folder, { find: id });
   if (found !== undefined) return recipientOf(found);
   throw new SharingError("This token belongs to no person of the namespace, so it cannot approve. Name an approver.");
