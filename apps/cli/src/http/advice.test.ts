@@ -26,6 +26,11 @@ describe("hintFor", () => {
     expect(hintFor({ ...DENIED, ...refused }, DEFAULT_ADVICE)).toContain(hint);
   });
 
+  it("does not point to the policies of the path after a refusal with its own reason", () => {
+    const errors = ["permission denied: a requester cannot decide about its own request"];
+    expect(hintFor({ ...DENIED, errors }, DEFAULT_ADVICE)).toBeUndefined();
+  });
+
   it("suggests no command of this server for a refusal by another", () => {
     expect(hintFor(DENIED, { ...DEFAULT_ADVICE, token: "Check the other token." })).toBe("Check the other token.");
   });

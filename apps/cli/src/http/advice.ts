@@ -29,6 +29,7 @@ interface Refused {
   readonly status: number;
   readonly code: string;
   readonly subcode?: string | undefined;
+  readonly errors?: readonly string[];
 }
 
 const LOG_IN =
@@ -54,7 +55,8 @@ export function hintFor(refused: Refused, advice: Advice): string | undefined {
     : undefined;
 }
 
-function denialHint({ operation, path, namespace, subcode, isAnonymous }: Refused, advice: Advice): string {
+function denialHint(refused: Refused, advice: Advice): string | undefined {
+  const { operation, path, namespace, subcode, isAnonymous, errors = [] } = refused;
   if (LOGIN.test(path)) return "Check the login's credential and role. Its account may also be disabled or locked out.";
   // No policy decides about the second step of a login.
   if (path.endsWith("sys/mfa/validate"))
@@ -69,6 +71,8 @@ function denialHint({ operation, path, namespace, subcode, isAnonymous }: Refuse
     return "A request runs with the present rights of its requester. See the request with: strongroom approvals show ID";
   if (path === EXPLAIN)
     return `The token's policies need update on ${EXPLAIN}, which the built-in policy "default" grants.`;
+  // A refusal with its own reason is not about the rule of this path, which `policy explain` would show to allow the request.
+  if (errors.some((each) => each.startsWith("permission denied: "))) return undefined;
   const command = `strongroom policy explain ${namespace ? `-namespace=${shellQuoted(namespace)} ` : ""}${shellQuoted(path)}`;
   return `See why with: ${command} ${operation}${operation === "update" ? "\nIf the path is new, ask about create." : ""}`;
 }
