@@ -327,3 +327,36 @@ describe("a held change", () => {
     expect((await site.run({ line: "approvals list -mine", token: ann })).out).toContain(reason);
   });
 });
+
+describe("a patch in a protected folder", () => {
+  async function protect() {
+    const site = await Site.open();
+    const [ann, bob] = [await site.person("ann"), await site.person("bob")];
+    await site.put("prod/db", { user: "app" });
+    await site.write("sys/shares/secret/prod/editor:ann");
+    await site.write("sys/protections/secret/prod", { approvers: ["bob"] });
+    const patch = (name: string) =>
+      site.run({ line: `kv patch -approval-reason=OPS-7 secret/prod/${name} user=web`, token: ann.token });
+    return { site, bob, patch };
+  }
+
+  it("troubles no approver if its secret does not exist", async () => {
+    const { patch } = await protect();
+    expect(await patch("bd")).toMatchObject({ code: 2, err: expect.stringContaining("no such secret to patch") });
+  });
+
+  it("does not blame a missing capability for the protection", async () => {
+    const { site } = await protect();
+    const { err } = await site.run("kv patch secret/prod/db user=web");
+    expect(err).toContain("secret/prod/ is protected");
+    expect(err).not.toContain("may not patch");
+  });
+
+  it("says in one line that its author has lost the right", async () => {
+    const { site, bob, patch } = await protect();
+    const id = /approvals approve (\S+)/.exec((await patch("db")).err)?.[1];
+    await site.call("delete", "sys/shares/secret/prod/editor:ann");
+    const { err } = await site.run({ line: `approvals approve ${id}`, token: bob.token });
+    expect(err).toContain("its author can no longer make it: permission denied.");
+  });
+});

@@ -30,6 +30,11 @@ export function deniedByPolicy(): PermissionDeniedError {
   return new PermissionDeniedError("1 error occurred:\n\t* permission denied\n\n");
 }
 
+/** Returns the message of an error as a part of a sentence, without the list that Vault's text of a refusal has. */
+export function plainMessage({ message }: Error): string {
+  return message.replace(/^1 error occurred:\s*\* /, "").trim();
+}
+
 /** The policies allow the request only with approval, and it is not held for that. */
 export function approvalRequired({ factors }: Gate): PermissionDeniedError {
   const message = `permission denied: this request needs ${describeFactors(factors)}`;

@@ -1,6 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { AlreadyInitializedError, deniedByPolicy, PermissionDeniedError } from "./errors.ts";
+export { AlreadyInitializedError, deniedByPolicy, PermissionDeniedError, plainMessage } from "./errors.ts";
 export {
   type AuthInfo,
   type Batch,

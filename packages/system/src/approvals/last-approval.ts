@@ -2,7 +2,7 @@
 
 import type { ApprovedCall } from "@strongroom/core/endpoint";
 import { encodeAnswer } from "@strongroom/core/pipeline";
-import { type CoreResult, type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
+import { type CoreResult, type JsonMembers, PermissionDeniedError, plainMessage } from "@strongroom/core/request";
 import { type Bearer, decodeTokenEntry } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";
 import { assert } from "@strongroom/runtime";
@@ -80,7 +80,7 @@ async function asAuthor<T>(
     return await body(payload, author);
   } catch (error) {
     if (!isRefusal(error)) throw error;
-    return { obstacle: `its author can no longer make it: ${error.message}` };
+    return { obstacle: `its author can no longer make it: ${plainMessage(error)}` };
   }
 }
 

@@ -94,6 +94,7 @@ export function obstacleOfWrite(write: HeldWrite): string | undefined {
     `the ${noun} was ${event} after this request was made: make the change again`;
   if (stored === "absent" && operation === "patch" && (secret?.isOvertaken || isOutdated(write)))
     return because("deleted");
+  if (stored === "absent" && operation === "patch" && secret) return "there is no such secret to patch: check its name";
   if (typeof stored !== "string" && operation === "create" && route.comparison?.contents) return because("created");
   if (secret?.isOvertaken) return because("changed");
   if (secret?.obstacle !== undefined) return secret.obstacle;

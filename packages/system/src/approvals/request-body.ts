@@ -47,7 +47,10 @@ export function summaryOf({ requests, request }: FoundRequest): JsonMembers {
   };
   const requester = requests.identityOf(requesterId)?.entity;
   const [, ...creatorIds] = requests.requestersOf(request);
-  const creators = creatorIds.map((each) => requests.identityOf(each)?.entity?.name ?? each);
+  const creators = creatorIds.map((each) => {
+    const entity = requests.identityOf(each)?.entity;
+    return entity === undefined ? each : requests.nameOf(entity);
+  });
   const state = requests.stateOf(request);
   const approvers = requests.approversOf(request);
   return {

@@ -2,7 +2,7 @@
 import type { Namespace } from "@strongroom/core/common";
 import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
-import { innerRequest, PermissionDeniedError } from "@strongroom/core/request";
+import { innerRequest, PermissionDeniedError, plainMessage } from "@strongroom/core/request";
 import type { Commands } from "@strongroom/core/token";
 import type { FieldSchemas } from "@strongroom/logical";
 import { StrongroomError, utf8 } from "@strongroom/runtime";
@@ -87,7 +87,7 @@ export class Offboarding {
       const isGated = error instanceof PermissionDeniedError && error.subcode === "approval_required";
       const target = [path, ...Object.entries(fields ?? {}).map((pair) => pair.join("="))].join(" ");
       const command = `strongroom ${operation === "delete" ? "delete" : "write -f"} -approval-reason=REASON ${target}`;
-      const text = error.message.replace(/^1 error occurred:\s*\* /, "").trim();
+      const text = plainMessage(error);
       const failure = isGated ? `${text}. Ask for it with \`${command}\`, and then repeat` : text;
       this.failures.set(path, failure);
       return failure;

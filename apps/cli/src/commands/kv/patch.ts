@@ -16,6 +16,8 @@ interface Change {
   readonly cas: number | undefined;
 }
 
+const ABOUT_APPROVAL = ["approval_required", "no_approver", "protected_folder"];
+
 export const kvPatch: Command = defineApiCommand({
   usage: "[options] PATH [K=V… | @FILE | -]",
   description: `Changes the given keys of a secret, and keeps the others.
@@ -57,8 +59,8 @@ If the token lacks the "patch" capability, this tool reads the secret, changes i
           `No value found at ${nameOf(found)}. Create it with: strongroom kv put ${nameOf(found)} KEY=VALUE`,
           404,
         );
-      // A gate, a missing approver or an approver's refusal would stop the other way too.
-      const isAboutApproval = ["approval_required", "no_approver"].includes(error.refusal?.subcode ?? "");
+      // A gate, a protection, a missing approver or an approver's refusal would stop the other way too.
+      const isAboutApproval = ABOUT_APPROVAL.includes(error.refusal?.subcode ?? "");
       const isDenied = error.status === 403 && error.refusal !== undefined && !isAboutApproval;
       if (method !== undefined || !isDenied) throw error;
       context.terminal.error(
