@@ -29,6 +29,8 @@ export interface LoggedVersions {
 export interface ChangeLog {
   /** False if a change of this secret alone would get no row, so that it need not be described. It reads no row. */
   wants(name: string): boolean;
+  /** Returns what the client has asked for, if the present write is whole only because the server has added values that it may not read. */
+  blindOperation(): "patch" | "revert" | undefined;
   /** Call it after the writes, and after a move is recorded. */
   add(secrets: readonly LoggedSecret[], by: ChangeAuthor): void;
 }

@@ -262,6 +262,21 @@ describe("kv revert", () => {
     },
   );
 
+  it("leaves a proposer knowing no value, and a promotion only those that it has set", async () => {
+    const { site, run, lastId, approve } = await open();
+    await site.put("staging/web", { URL: "new" });
+    await site.write("sys/shares/secret/staging/viewer:pia");
+    await run("kv patch secret/shop/prod/db URL=bad");
+    await run(`kv revert -approval-reason=undo ${await lastId("shop/prod/")}`, "pia");
+    await approve();
+    await run("kv promote -yes -key=URL -approval-reason=go secret/staging/web secret/shop/prod/web", "pia");
+    await approve();
+    expect(await site.get("shop/prod/db")).toMatchObject({ URL: "old" });
+    const { out } = await run("offboard -plan pia");
+    expect(out).toMatch(/shop\/prod\/web +current +knows URL/);
+    expect(out).not.toMatch(/PASSWORD|prod\/db/);
+  });
+
   it("ends at a write that comes while it waits", async () => {
     const { site, run, lastId, approve } = await open();
     await run("kv patch secret/shop/prod/db URL=bad");

@@ -16,6 +16,8 @@ export interface WriteSummary {
   /** The keys that the client has named, if the write has others too. */
   readonly sent?: readonly string[];
   readonly isRevert?: true;
+  /** True if the server has filled in stored values that the client may not read. */
+  readonly isBlind?: boolean;
 }
 
 type Author = Parameters<ChangeLog["add"]>[1];
@@ -65,6 +67,11 @@ export class ChangeRecorder {
     return {
       wants: (name) =>
         this.#gathered.has(tx) || this.#justifications.has(tx) || this.#isProtected(tx, namespace, mount, name),
+      blindOperation: () => {
+        const { isBlind, isRevert } = this.#gathered.get(tx)?.summary ?? {};
+        if (!isBlind) return undefined;
+        return isRevert ? "revert" : "patch";
+      },
       add: (secrets, author) => {
         const gathered = this.#gathered.get(tx);
         const reported = secrets.map((secret) => ({ namespace, mount, secret: summarized(secret, gathered?.summary) }));

@@ -29,7 +29,7 @@ const SEARCHED_A_PART = 1024 * 1024;
 /** A value can have dozens of readings of its password. */
 const PARSED_A_PART = 8;
 const PAUSE: unique symbol = Symbol("pause");
-/** The operations whose values come from their client. Those of a rotation, a copy or a recovery do not. */
+/** The operations whose values come from their client. Those of a rotation, a copy, a recovery or a proposer's revert do not. */
 const SENT: Readonly<Record<string, PastRead["written"]>> = {
   create: "whole",
   update: "whole",
@@ -108,15 +108,20 @@ function* seen(secret: Secret, read: PastRead): Generator<Seen> {
   if (read.at !== undefined) yield* seenElsewhere(secret, read, read.at);
   else if (read.through !== undefined) yield* seenThrough(secret, read, read.through);
   else if (read.isWebhook) yield* seenByWebhook(secret, read);
-  else {
-    const isKnown = ({ key }: Leaf): boolean => read.keys?.includes(key) ?? true;
-    for (const { version, isCertain } of versionsRead(secret, read)) {
-      // Without the version that was read, any kept value may be an old one.
-      if (version === undefined) yield* asSeen(kept(secret), false);
-      else if (read.written === "patch")
-        yield* asSeen(addedBy(secret, version), isCertain && hasData(secret, version - 1));
-      else yield* asSeen(valuesOf(secret, version, isKnown), isCertain);
-    }
+  else yield* seenHere(secret, read);
+}
+
+function* seenHere(secret: Secret, read: PastRead): Generator<Seen> {
+  const isKnown = ({ key }: Leaf): boolean => read.keys?.includes(key) ?? true;
+  // A proposer's change is audited as a write of the whole secret. Only its version says what the client has sent.
+  const authors = read.written === "whole" && read.version > 0 ? historyOf(secret).metadata?.authors : undefined;
+  const { operation } = authorOfVersion(decodeAuthors(authors ?? NO_AUTHORS), read.version) ?? {};
+  for (const { version, isCertain } of versionsRead(secret, read)) {
+    // Without the version that was read, any kept value may be an old one.
+    if (version === undefined) yield* asSeen(kept(secret), false);
+    else if (read.written === "patch" || operation === "patch")
+      yield* asSeen(addedBy(secret, version), isCertain && hasData(secret, version - 1));
+    else if (operation !== "revert") yield* asSeen(valuesOf(secret, version, isKnown), isCertain);
   }
 }
 

@@ -6,7 +6,16 @@
 import type { RequestContext } from "@strongroom/logical";
 import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
 
-export type WriteOperation = "create" | "update" | "patch" | "rotate" | "recover" | "copy" | "restore" | "reference";
+export type WriteOperation =
+  | "create"
+  | "update"
+  | "patch"
+  | "rotate"
+  | "recover"
+  | "copy"
+  | "restore"
+  | "reference"
+  | "revert";
 
 export interface Author {
   /** The display name of the token, or the name of a job. */

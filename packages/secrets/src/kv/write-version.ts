@@ -60,7 +60,13 @@ export function writeVersion(
 ): { readonly after: KeyMetadata; readonly ties: Ties | undefined; readonly warning: string | undefined } {
   const plain = operation === "data-patch" ? "patch" : metadata.currentVersion === 0 ? "create" : "update";
   const warning = how === "rotate" ? undefined : noteOverwrite(context, { key, json, metadata });
-  const next = { kind: "next", key, metadata, json, how: how ?? plain } as const;
+  const next = {
+    kind: "next",
+    key,
+    metadata,
+    json,
+    how: how ?? context.storage.log?.blindOperation() ?? plain,
+  } as const;
   // The write may drop the previous version.
   const keys = context.storage.log?.wants(key) ? keysBetween(readableData(context, key, metadata), json) : undefined;
   const { metadata: after, ties } = storeVersions(context, context, next);

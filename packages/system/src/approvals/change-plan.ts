@@ -142,7 +142,7 @@ async function planSecret(scope: SecretScope, edit: SecretEdit, held?: Basis): P
   const isDraft = isBlind && held === undefined && needsApproval(scope, place);
   const write = writeOf(scope, place, edit, isDraft ? { ...current, values: new Map() } : current);
   const conflict = conflictOf(scope, place, edit, current, basis) ?? (await conflictOfSource(scope, edit));
-  return { edit, place, write: { ...write, summary: { sent: [...edit.keys.keys()] } }, basis, conflict };
+  return { edit, place, write: { ...write, summary: { sent: [...edit.keys.keys()], isBlind } }, basis, conflict };
 }
 
 /** True if the client sees the secret's keys, and may both patch and replace it. A change then gives it nothing new. */

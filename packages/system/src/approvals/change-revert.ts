@@ -32,7 +32,8 @@ export function revertWrite(
     isReader || mayPropose ? undefined : denied(`to revert a secret, its author must be able to ${needs}`);
   const json = refusal === undefined && (isReader || isHeld) ? earlierJson(scope, place, edit) : undefined;
   const body = writeBody(json ? new RawJson(json) : {}, version);
-  return { path, operation: revertTo === 0 ? "delete" : "update", body, refusal, summary: { isRevert: true } };
+  const summary = { isRevert: true, isBlind: !isReader } as const;
+  return { path, operation: revertTo === 0 ? "delete" : "update", body, refusal, summary };
 }
 
 export function conflictOfRevert(
