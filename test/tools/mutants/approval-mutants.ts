@@ -131,8 +131,8 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
     [
       "change-compared-for-writer",
       "an author who may not read learns which keys have changed",
-      "&& !mayReadSecret(scope, place))",
-      "&& false)",
+      "&& !mayReadSecret(scope, place);",
+      "&& false;",
     ],
   ]),
   ...mutantsOf(unit("last-approval", CHANGE), [

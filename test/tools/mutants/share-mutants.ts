@@ -60,12 +60,17 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
     ],
   ]),
   ...mutantsOf({ file: "packages/system/src/shares/put-share.ts", test: `${TESTS}/giving.test.ts` }, [
-    ["timed-editor-replaces-viewer", "a share with an end replaces a lasting one", " && lasts(terms)"],
+    [
+      "timed-editor-replaces-viewer",
+      "a share with an end replaces a lasting one",
+      "replaced = lasts(terms) ?",
+      "replaced = true ?",
+    ],
     [
       "replacing-needs-no-delete",
       "a write removes a share that its client may not delete",
-      "replaced.length > 0",
-      "false",
+      "new Set(replaced.map((share) => share.role))",
+      "[]",
     ],
   ]),
   ...mutantsOf({ file: "packages/core/src/shares/moved-shares.ts", test: MOVES }, [
