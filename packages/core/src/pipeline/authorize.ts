@@ -86,7 +86,8 @@ export class Authorization {
   }
 }
 
-function passesWithoutRule(target: Target | undefined, { operation }: AclQuery, decision: Decision): boolean {
+/** True if the handler gets a request that lacks a rule, because it asks the policies about its object. */
+export function passesWithoutRule(target: Target | undefined, { operation }: AclQuery, decision: Decision): boolean {
   const open = target?.kind === "system" ? target.declared?.needsNoRule : undefined;
   return lacksRule(decision) && (open === true || (open === "writes" && WRITES.some((each) => each === operation)));
 }

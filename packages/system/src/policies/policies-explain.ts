@@ -6,8 +6,10 @@ import {
   defineSystemPath,
   type SystemBackend,
   type SystemPath,
+  type Target,
   takesPolicy,
 } from "@strongroom/core/endpoint";
+import { passesWithoutRule } from "@strongroom/core/pipeline";
 import type { TokenEntry } from "@strongroom/core/token";
 import { type JsonValue, LogicalError, lowerCase } from "@strongroom/logical";
 import {
@@ -132,7 +134,7 @@ export function policiesExplainPath(
           const protections = () =>
             protectionFactors(services, systems(), transaction, { token, path, operation, body });
           const explanation = takesPolicy(target, sentAs(operation))
-            ? underProtections(explain(asker, query, mayReadAll), query, protections)
+            ? underProtections(explainRules(asker, { target, query, mayReadAll }), query, protections)
             : explainOpen(asker, query);
           await pacer.step(path.length);
           const granted = withOpenOperations(explanation.granted, target);
@@ -154,6 +156,15 @@ export function policiesExplainPath(
       "shown to clients that may read every policy of the token in question; all others get the decision, what is granted on " +
       "the path, and a rule that would grant the rest.",
   });
+}
+
+function explainRules(
+  acl: CompiledAcl,
+  { target, query, mayReadAll }: { target: Target | undefined; query: AclQuery; mayReadAll: boolean },
+): Explanation {
+  if (!passesWithoutRule(target, query, acl.check(query))) return explain(acl, query, mayReadAll);
+  const text = `${JSON.stringify(query.path)} needs no rule of its own: the rights on what the request names decide`;
+  return { ...explainOpen(acl, query), text };
 }
 
 /** A protection holds a request that the policies allow. */
