@@ -15,12 +15,14 @@ const FIELDS = {
   path: { type: "string", description: "The folder with its mount, such as secret/shop/prod.", default: "" },
   approvers: {
     type: "string-slice",
+    meaning: "lower-case",
     description: "The people and groups that approve changes. They replace the present ones.",
   },
   approvals: { type: "int", description: "The number of approvals that a change needs (default 1)." },
   direct: {
     type: "string-slice",
     size: "large",
+    meaning: "lower-case",
     description:
       "Those who write without approval: people, groups, and policy:NAME for the writes that this policy allows. They replace the present ones.",
   },
