@@ -59,7 +59,7 @@ export const kvRevert: Command = defineApiCommand({
   description: `Undoes a change that \`kv log\` lists, in all of its secrets, as one new change. Each secret gets the values that it had before, or is deleted if the change has created it. If one of them has changed since, nothing is written. In a protected folder the revert waits, and the last approval applies it.
 
   strongroom kv revert 1b8dac5b400e41c7
-  strongroom kv revert -approval-reason="Breaks the checkout" secret/shop/prod/env@7`,
+  strongroom kv revert -approval-reason="Too slow" secret/shop/prod/env@7`,
   flags: {
     ...FORMAT_FLAG,
     plan: { kind: "switch", help: "Show the change, and undo nothing." },

@@ -38,7 +38,8 @@ Each APPROVER is a person or a group, and together they replace the present appr
 A further approver or direct writer, and fewer approvals, need an approval themselves: ask with -approval-reason.
 
   strongroom kv protect secret/shop/prod ann bob
-  strongroom kv protect -approvals=2 -direct=application:deploy secret/shop/prod security`,
+  strongroom kv protect -approvals=2 secret/shop/prod security
+  strongroom kv protect -direct=application:deploy secret/shop/prod`,
   flags: {
     ...FLAGS,
     approvals: { kind: "string", value: "NUMBER", help: "The number of approvals that a change needs. At first 1." },
