@@ -34,7 +34,7 @@ function printed(format: string, pages: readonly (readonly FoundRequest[])[]): s
 describe("the output of audit search", () => {
   it("keeps formulas, quotes and line breaks as text in CSV", () => {
     expect(printed("csv", [[HOSTILE]]).split("\r\n")[1]).toBe(
-      `"${HOSTILE.time}","' =HYPERLINK(""x"")","","::1","read","'@a,b\nc\\u001b[2J\\u202e","",3,"ok","","id","n","0123456789ab","ba9876543210","auth/userpass/users/mia","mia","e","","",""`,
+      `"${HOSTILE.time}","' =HYPERLINK(""x"")","","::1","read","'@a,b\nc\\u001b[2J\\u202e","",3,"ok","","id","n","0123456789ab","ba9876543210","auth/userpass/users/mia","mia","e","","","","","",""`,
     );
   });
 
