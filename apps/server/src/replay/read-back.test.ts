@@ -55,6 +55,8 @@ beforeAll(async () => {
   const schedule = { storage_type: "local", path_prefix: backups, interval: "1h", retain: 9, log_window: "24h" };
   await until(() => node.ask("PUT", `${AUTO}/config/main`, schedule).then(Boolean, () => false));
   await vi.waitUntil(() => timeOf("last_success_start"), WAIT);
+  // The log continues the first backup even without the next segment.
+  await writeAndReadBack("first");
   await writeAndReadBack("second");
   segment = filesIn(backups, ".seg").at(-1) ?? "";
   await writeAndReadBack("third");
