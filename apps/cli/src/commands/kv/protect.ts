@@ -71,7 +71,7 @@ export const kvUnprotect: Command = defineApiCommand({
   usage: "[options] FOLDER",
   description: `Ends the protection of a folder. That needs its approval: ask with -approval-reason. The approvals that other folders require stay.
 
-  strongroom kv unprotect -approval-reason="The service is retired" secret/shop/prod`,
+  strongroom kv unprotect -approval-reason="Retired" secret/shop/prod`,
   flags: FLAGS,
   positional: { min: 1, max: 1 },
   async run(context, { flags, format, positional: [path = ""], readConnection }) {
