@@ -27,7 +27,7 @@ export function commandsOf(round: number): readonly TimedCommand[] {
     command("member", "kv put", `${FOLDER}/scratch`, "key=value"),
     command("member", "kv patch", `${FOLDER}/scratch`, "other=value"),
     command("member", "kv log", `${FOLDER}/`),
-    command("member", "kv revert", "-plan", `${SECRET}@1`),
+    command("member", "kv revert", "-plan", `${FOLDER}/scratch@${2 * round + 2}`),
     command("member", "kv delete", `${FOLDER}/scratch`),
     command("member", "kv list", `${FOLDER}/app-0`),
     { name: "kv search -keys", actor: "member", args: ["kv", "search", "-keys", "KEY_1"] },
