@@ -54,26 +54,77 @@ func recoveryOf(code Code) recovery {
 	return never
 }
 
-// slowRoutes has the routes that wait for another system, the slowest first. A pattern is found in a slash and the path.
+// slowRoutes has the routes that wait for another system. The first pattern that is found in a slash and the path counts.
 var slowRoutes = []slowRoute{
-	{true, 85000 * time.Millisecond, regexp.MustCompile("/(?:login/.)")},
-	{true, 75000 * time.Millisecond, regexp.MustCompile("/(?:login$|login/.)")},
-	{false, 30000 * time.Millisecond, regexp.MustCompile("/(?:config$|creds/.|creds/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|login$|oidc/callback$|roleset/[^/]+/key$|roleset/[^/]+/token$|static-account/[^/]+/key$|static-account/[^/]+/token$|sts/[^/]+$|token/[^/]+$)")},
-	{true, 30000 * time.Millisecond, regexp.MustCompile("/(?:auth/token/renew$|auth/token/renew-accessor$|auth/token/renew-self$|cel/login$|config$|config/[^/]+$|config/connection$|config/rotate-root$|creds/[^/]+$|crls/[^/]+$|impersonated-account/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|library/.|library/manage/.|login$|login/.|oidc/auth_url$|oidc/callback$|oidc/poll$|role/[^/]+$|roles/[^/]+$|roles/[^/]+/import$|roleset/[^/]+$|roleset/[^/]+/import$|roleset/[^/]+/key$|roleset/[^/]+/rotate$|roleset/[^/]+/rotate-key$|roleset/[^/]+/token$|rotate-role/.|rotate-role/[^/]+$|rotate-root$|rotate-root/[^/]+$|rotate/.|static-account/[^/]+$|static-account/[^/]+/import$|static-account/[^/]+/key$|static-account/[^/]+/rotate-key$|static-account/[^/]+/token$|static-role/.|static-roles/[^/]+$|sts/[^/]+$|sys/leases/renew$|sys/leases/renew/.|sys/leases/revoke$|sys/leases/revoke-force/.|sys/leases/revoke-prefix/.|sys/leases/revoke/.|sys/mfa/validate$|sys/renew$|sys/renew/.|sys/revoke$|sys/revoke-force/.|sys/revoke-prefix/.|sys/revoke/.|token/[^/]+$)")},
-	{true, 10000 * time.Millisecond, regexp.MustCompile("/(?:sys/storage/raft/hold$|sys/storage/raft/snapshot-auto/config/[^/]+$)")},
+	{true, 30000 * time.Millisecond, false, regexp.MustCompile("/(?:auth/token/renew$|auth/token/renew-accessor$|auth/token/renew-self$|sys/leases/renew$|sys/leases/renew/.|sys/leases/revoke$|sys/leases/revoke-force/.|sys/leases/revoke-prefix/.|sys/leases/revoke/.|sys/mfa/validate$|sys/renew$|sys/renew/.|sys/revoke$|sys/revoke-force/.|sys/revoke-prefix/.|sys/revoke/.)")},
+	{true, 10000 * time.Millisecond, false, regexp.MustCompile("/(?:sys/storage/raft/hold$|sys/storage/raft/snapshot-auto/config/[^/]+$)")},
+	{false, 0 * time.Millisecond, false, regexp.MustCompile("/(?:auth/token|sys)/")},
+	{true, 0 * time.Millisecond, false, regexp.MustCompile("/(?:auth/token|sys)/")},
+	{true, 85000 * time.Millisecond, false, regexp.MustCompile("/(?:login/.)")},
+	{true, 75000 * time.Millisecond, false, regexp.MustCompile("/(?:login$|login/.)")},
+	{false, 30000 * time.Millisecond, true, regexp.MustCompile("/(?:creds/.|creds/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|roleset/[^/]+/key$|roleset/[^/]+/token$|static-account/[^/]+/key$|static-account/[^/]+/token$|sts/[^/]+$|token/[^/]+$)")},
+	{false, 30000 * time.Millisecond, false, regexp.MustCompile("/(?:config$|login$|oidc/callback$)")},
+	{true, 30000 * time.Millisecond, true, regexp.MustCompile("/(?:config/rotate-root$|creds/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|library/.|library/manage/.|roleset/[^/]+/key$|roleset/[^/]+/rotate$|roleset/[^/]+/rotate-key$|roleset/[^/]+/token$|rotate-role/.|rotate-role/[^/]+$|rotate-root$|rotate-root/[^/]+$|rotate/.|static-account/[^/]+/key$|static-account/[^/]+/rotate-key$|static-account/[^/]+/token$|sts/[^/]+$|token/[^/]+$)")},
+	{true, 30000 * time.Millisecond, false, regexp.MustCompile("/(?:cel/login$|config$|config/[^/]+$|config/connection$|crls/[^/]+$|impersonated-account/[^/]+$|library/.|login$|login/.|oidc/auth_url$|oidc/callback$|oidc/poll$|role/[^/]+$|roles/[^/]+$|roles/[^/]+/import$|roleset/[^/]+$|roleset/[^/]+/import$|static-account/[^/]+$|static-account/[^/]+/import$|static-role/.|static-roles/[^/]+$)")},
 }
 
-// methodWait knows the times of the gRPC methods that wait for another system.
-func methodWait(method string) time.Duration {
+// methodRoute knows the request that each gRPC method stands for. A name in braces is a field of the method's request.
+func methodRoute(method string) route {
 	switch method {
 	case "/strongroom.v1.DatabaseService/GenerateCredentials":
-		return 30000 * time.Millisecond
+		return route{"read", "{mount}/creds/{role}", 30000 * time.Millisecond, true}
+	case "/strongroom.v1.DatabaseService/GetStaticCredentials":
+		return route{"read", "{mount}/static-creds/{role}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.KvService/Delete":
+		return route{"delete", "{mount}/data/{path}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.KvService/Get":
+		return route{"read", "{mount}/data/{path}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.KvService/GetMany":
+		return route{"read", "{mount}/data/*", 0 * time.Millisecond, false}
+	case "/strongroom.v1.KvService/GetMetadata":
+		return route{"read", "{mount}/metadata/{path}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.KvService/List":
+		return route{"list", "{mount}/metadata/{path}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.KvService/Put":
+		return route{"write", "{mount}/data/{path}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.KvService/PutMany":
+		return route{"write", "{mount}/data/*", 0 * time.Millisecond, false}
+	case "/strongroom.v1.LeaseService/LookupLease":
+		return route{"write", "sys/leases/lookup", 0 * time.Millisecond, false}
 	case "/strongroom.v1.LeaseService/RenewLease":
-		return 30000 * time.Millisecond
+		return route{"write", "sys/leases/renew", 30000 * time.Millisecond, false}
 	case "/strongroom.v1.LeaseService/RevokeLease":
-		return 30000 * time.Millisecond
+		return route{"write", "sys/leases/revoke", 30000 * time.Millisecond, false}
+	case "/strongroom.v1.LogicalService/Download":
+		return route{"read", "{path}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.SysService/SealStatus":
+		return route{"read", "sys/seal-status", 0 * time.Millisecond, false}
+	case "/strongroom.v1.SysService/Status":
+		return route{"read", "sys/health", 0 * time.Millisecond, false}
+	case "/strongroom.v1.SysService/Unseal":
+		return route{"write", "sys/unseal", 0 * time.Millisecond, false}
+	case "/strongroom.v1.TokenService/CreateToken":
+		return route{"write", "auth/token/create/{role}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.TokenService/LookupSelf":
+		return route{"read", "auth/token/lookup-self", 0 * time.Millisecond, false}
 	case "/strongroom.v1.TokenService/RenewSelf":
-		return 30000 * time.Millisecond
+		return route{"write", "auth/token/renew-self", 30000 * time.Millisecond, false}
+	case "/strongroom.v1.TokenService/RevokeSelf":
+		return route{"write", "auth/token/revoke-self", 0 * time.Millisecond, false}
+	case "/strongroom.v1.TransitService/Decrypt":
+		return route{"write", "{mount}/decrypt/{key}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.TransitService/Encrypt":
+		return route{"write", "{mount}/encrypt/{key}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.TransitService/Hmac":
+		return route{"write", "{mount}/hmac/{key}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.TransitService/Rewrap":
+		return route{"write", "{mount}/rewrap/{key}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.TransitService/Sign":
+		return route{"write", "{mount}/sign/{key}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.TransitService/Verify":
+		return route{"write", "{mount}/verify/{key}", 0 * time.Millisecond, false}
+	case "/strongroom.v1.WatchService/Watch":
+		return route{"watch", "{mount}/data/{path}", 0 * time.Millisecond, false}
 	}
-	return 0
+	return route{operation: "call", path: method}
 }

@@ -2,6 +2,7 @@ package strongroom
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -28,19 +29,21 @@ func (c *Client) rpcAs(token string) invoker { return invoker{c: c, token: &toke
 func (v invoker) Invoke(ctx context.Context, method string, request, reply any, _ ...grpc.CallOption) error {
 	c := v.c
 	call := call{method: method, request: request.(proto.Message), reply: reply.(proto.Message), sender: c.sender}
-	call.caller, call.routeTime = ctx, routeTime(method, request)
+	call.caller, call.route = ctx, routeOf(method, request)
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.timeoutIn(ctx))
 		defer cancel()
 	}
+	due, _ := ctx.Deadline()
+	call.end = due.Add(call.route.wait)
 	if v.token != nil {
 		call.token = *v.token
 		return c.failOver(ctx, &call)
 	}
 	held := c.token.current.Load()
 	// A node does not learn that a client has left a call on a shared stream.
-	call.token, call.batchable = held.value.text, call.routeTime == 0
+	call.token, call.batchable = held.value.text, call.route.wait == 0
 	err := c.failOver(ctx, &call)
 	if err = c.recoverToken(ctx, held, err); err == errNewToken {
 		call.token = c.token.get().text
@@ -56,7 +59,8 @@ type call struct {
 	sender         sender
 	batchable      bool
 	caller         context.Context // Without the client's timeout.
-	routeTime      time.Duration   // An attempt also gets this time, while its node serves.
+	route          route
+	end            time.Time // An attempt also gets the time of its route, while its node serves.
 }
 
 // A sender has the headers that stay the same for a client.
@@ -82,6 +86,7 @@ func (c *Client) failOver(ctx context.Context, call *call) error {
 	c.members.called.Store(true)
 	var last, doubt *Error
 	var sealed []*member
+	afterDoubt := deadline.Add(doubtLimit)
 	for tries := 1; ctx.Err() == nil; tries++ {
 		if c.life.Err() != nil {
 			last = errClosed()
@@ -94,10 +99,17 @@ func (c *Client) failOver(ctx context.Context, call *call) error {
 		start := time.Now()
 		attempt, cancel := c.limit(ctx, call, n, share, len(*nodes.Load()) > 1)
 		err := n.invoke(attempt, call)
+		isSilent := context.Cause(attempt) == errSilent
 		cancel()
 		if err == nil {
 			n.proven.Store(&start)
 			return nil
+		}
+		// The longer wait for this node must not use up the time for the others.
+		if isSilent && call.route.creates && len(*nodes.Load()) > 1 {
+			ctx, cancel = context.WithDeadline(call.caller, afterDoubt)
+			defer cancel()
+			deadline, _ = ctx.Deadline()
 		}
 		if err.Address = n.address; err.uncertain {
 			doubt = err
@@ -129,6 +141,8 @@ func (c *Client) failOver(ctx context.Context, call *call) error {
 	return verdict(ctx, call, last, doubt)
 }
 
+var errSilent = errors.New("the node gives no sign of life")
+
 // limit returns the context of an attempt, so that a node that hangs leaves time for the others. An attempt takes more
 // than its share only while its node serves.
 func (c *Client) limit(ctx context.Context, call *call, n *member, share time.Duration, hasOthers bool) (context.Context, func()) {
@@ -141,13 +155,18 @@ func (c *Client) limit(ctx context.Context, call *call, n *member, share time.Du
 	} else if isAlone {
 		quiet = left
 	}
-	if call.routeTime == 0 && (!isAlone || quiet >= left) {
+	if call.route.wait == 0 && (!isAlone || quiet >= left) {
 		return context.WithTimeout(ctx, quiet)
 	}
-	longest := left + call.routeTime
-	ctx, cancel := context.WithTimeout(call.caller, longest)
-	serves := func(ctx context.Context) bool { return c.members.isServing(ctx, n) }
-	stop := whileAlive(min(quiet, left), longest, serves, cancel)
+	ctx, cancel := context.WithDeadline(call.caller, call.end)
+	ctx, giveUp := context.WithCancelCause(ctx)
+	quiet = min(quiet, left)
+	answer, serves := min(probeLimit, quiet*2/3), c.members.servesNow
+	if call.route.creates {
+		answer, serves = doubtLimit, c.members.servesSoon
+	}
+	isAlive := func(ctx context.Context) bool { return serves(ctx, n) }
+	stop := whileAlive(quiet, answer, time.Until(call.end), isAlive, func() { giveUp(errSilent) })
 	return ctx, func() { stop(); cancel() }
 }
 

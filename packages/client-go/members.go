@@ -18,6 +18,10 @@ import (
 
 const (
 	probeLimit = 2 * time.Second
+	// A request that creates a credential leaves its node only after the probes have failed for this long.
+	doubtLimit = 3 * probeLimit
+	// The pause between two of those probes.
+	reprobePause = 500 * time.Millisecond
 	// In a longer time without a response, another server could have taken a member's address.
 	proofLifetime = 10 * time.Second
 	unmeasured    = time.Duration(math.MaxInt64 / 2)
@@ -54,6 +58,7 @@ type member struct {
 	aside    bool          // A learned member that has failed a probe gets no call until it passes one.
 	placed   bool          // It has its random place among the others.
 	probing  *probe
+	recheck  *probe
 }
 
 // A probe is a read of sys/health, which calls can share.
@@ -117,7 +122,7 @@ func (m *members) pickPatiently(ctx context.Context) *member {
 		}
 		n.streams.Add(1)
 		waiting, cancel := context.WithCancel(ctx)
-		stop := whileAlive(probeLimit, longestWait, func(ctx context.Context) bool { return knock(ctx, n.address) }, cancel)
+		stop := whileAlive(probeLimit, 0, longestWait, func(ctx context.Context) bool { return knock(ctx, n.address) }, cancel)
 		h := n.awaitHealth(waiting, n.node)
 		stop()
 		cancel()
@@ -194,6 +199,10 @@ func (m *members) probe(ctx context.Context, n *member, routine bool) *health {
 		}()
 	}
 	m.mu.Unlock()
+	return p.await(ctx)
+}
+
+func (p *probe) await(ctx context.Context) *health {
 	select {
 	case <-p.done:
 		return p.health
@@ -202,13 +211,51 @@ func (m *members) probe(ctx context.Context, n *member, routine bool) *health {
 	}
 }
 
-// isServing asks twice, since the first probe may be a shared one whose time is almost over.
-func (m *members) isServing(ctx context.Context, n *member) bool {
+// servesNow asks twice, since the first probe may be a shared one whose time is almost over.
+func (m *members) servesNow(ctx context.Context, n *member) bool {
 	h := m.probe(ctx, n, false)
 	if h == nil && ctx.Err() == nil {
 		h = m.probe(ctx, n, false)
 	}
 	return h.serves()
+}
+
+// servesSoon asks until the node serves, or the context ends.
+func (m *members) servesSoon(ctx context.Context, n *member) bool {
+	for {
+		h := m.probe(ctx, n, false)
+		if h == nil && ctx.Err() == nil {
+			h = m.recheck(n).await(ctx)
+		}
+		if h.serves() || !sleep(ctx, reprobePause) {
+			return h.serves()
+		}
+	}
+}
+
+// recheck reads the health with more time than a probe has, and past the slow calls that may fill the member's
+// connection.
+func (m *members) recheck(n *member) *probe {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if n.recheck != nil {
+		return n.recheck
+	}
+	p := &probe{done: make(chan struct{})}
+	n.recheck = p
+	go func() {
+		defer close(p.done)
+		ctx, cancel := context.WithTimeout(m.life, doubtLimit)
+		defer cancel()
+		if trial, err := newNode(m.life, n.address, m.settings); err == nil {
+			p.health = n.awaitHealth(ctx, trial)
+			trial.close()
+		}
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		n.recheck = nil
+	}()
+	return p
 }
 
 // learnFrom reads the list from a node, and replaces the learned members. It reports false and learns nothing if no

@@ -44,18 +44,21 @@ func knock(ctx context.Context, address string) bool {
 }
 
 // whileAlive calls giveUp when the limit has passed, unless it is stopped. After half of the limit it asks for a sign of
-// life, with which the limit begins again, up to the longest time.
-func whileAlive(limit, longest time.Duration, isAlive func(context.Context) bool, giveUp func()) (stop func()) {
+// life, with which the limit begins again, up to the longest time. Each question gets at least the time of an answer,
+// even beyond the limit, and the first one is asked early to leave room for that.
+func whileAlive(limit, answer, longest time.Duration, isAlive func(context.Context) bool, giveUp func()) (stop func()) {
 	ctx, cancel := context.WithTimeout(context.Background(), longest)
 	// Most work ends before the first question, and then costs no goroutine.
-	first := time.AfterFunc(min(limit/2, longest), func() {
-		for alive := true; alive; alive = alive && sleep(ctx, limit/2) {
-			asking, done := context.WithTimeout(ctx, limit/2)
+	pause := min(limit/2, max(limit/3, limit-answer))
+	first := time.AfterFunc(min(pause, longest), func() {
+		for alive := true; alive; alive = alive && sleep(ctx, pause) {
+			asking, done := context.WithTimeout(ctx, max(limit-pause, answer))
 			if alive = isAlive(asking); !alive {
 				<-asking.Done()
 			}
 			done()
 			limit = max(limit, connectLimit)
+			pause = limit / 2
 		}
 		if ctx.Err() != context.Canceled {
 			giveUp()
@@ -74,7 +77,7 @@ type patientCredentials struct {
 
 func (p patientCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	isAlive := func(ctx context.Context) bool { return knock(ctx, raw.RemoteAddr().String()) }
-	stop := whileAlive(connectLimit, longestWait, isAlive, func() { raw.SetDeadline(time.Now()) })
+	stop := whileAlive(connectLimit, 0, longestWait, isAlive, func() { raw.SetDeadline(time.Now()) })
 	conn, info, err := p.current().ClientHandshake(ctx, authority, raw)
 	if err != nil {
 		stop()

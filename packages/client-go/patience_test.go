@@ -12,7 +12,7 @@ func TestSignsOfLifeExtendAWait(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			start, left, waited := time.Now(), signs, make(chan time.Duration)
 			isAlive := func(context.Context) bool { left--; return left >= 0 }
-			defer whileAlive(silenceLimit, longestWait, isAlive, func() { waited <- time.Since(start) })()
+			defer whileAlive(silenceLimit, 0, longestWait, isAlive, func() { waited <- time.Since(start) })()
 			if got := <-waited; got != want {
 				t.Errorf("after %d signs: waited %v, want %v", signs, got, want)
 			}

@@ -3,6 +3,7 @@ package strongroom
 import (
 	"context"
 	"regexp"
+	"strings"
 	"time"
 
 	"strongroom/internal/pb"
@@ -11,23 +12,33 @@ import (
 type slowRoute struct {
 	isWrite bool
 	wait    time.Duration
+	creates bool
 	pattern *regexp.Regexp
 }
 
-// routeTime returns the time that the server may spend on a request at another system. A mount can have any path, so
-// the end of the path decides.
-func routeTime(method string, request any) time.Duration {
+// A route is the request to the HTTP API that a call stands for.
+type route struct {
+	operation string
+	path      string        // A name in braces is a field of the call's request.
+	wait      time.Duration // The time that the server may spend at another system.
+	creates   bool          // A second request would create a second credential there.
+}
+
+// routeOf knows a slow route by the end of its path, because a mount can have any path.
+func routeOf(method string, request any) route {
 	r, ok := request.(*pb.ExecuteRequest)
 	if !ok {
-		return methodWait(method)
+		return methodRoute(method)
 	}
 	isWrite := r.Operation != pb.Operation_OPERATION_READ && r.Operation != pb.Operation_OPERATION_LIST
-	for _, route := range slowRoutes {
-		if route.isWrite == isWrite && route.pattern.MatchString("/"+r.Path) {
-			return route.wait
+	found := route{operation: strings.ToLower(strings.TrimPrefix(r.Operation.String(), "OPERATION_")), path: "{path}"}
+	for _, slow := range slowRoutes {
+		if slow.isWrite == isWrite && slow.pattern.MatchString("/"+r.Path) {
+			found.wait, found.creates = slow.wait, slow.creates
+			break
 		}
 	}
-	return 0
+	return found
 }
 
 // shorterTimeout is the key of a duration in a context, which shortens the client's timeout. Unlike a deadline, it is

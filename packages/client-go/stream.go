@@ -69,7 +69,7 @@ func (s stream[T]) read(ctx context.Context, n *member, yield func(*T) bool) *Er
 	silent := &Error{Code: ErrUnavailable, Message: n.address + " sends no more messages"}
 	giveUp := func() { cancel(silent) }
 	isAlive := func(ctx context.Context) bool { return knock(ctx, n.address) || n.awaitHealth(ctx, n.node).serves() }
-	opened := whileAlive(silenceLimit, longestWait, isAlive, giveUp)
+	opened := whileAlive(silenceLimit, 0, longestWait, isAlive, giveUp)
 	defer opened()
 	silence := time.AfterFunc(longestWait, giveUp)
 	defer silence.Stop()

@@ -23,39 +23,97 @@ RECOVERIES = {
     "audit_unavailable": "elsewhere",
     "audit_outcome_unknown": "uncertain",
 }
-#: It has the routes that wait for another system, the slowest first. A pattern is found in a slash and the path.
-#: Each entry says whether it is for writes, and has the seconds.
+#: It has the routes that wait for another system. The first pattern that is found in a slash and the path counts.
+#: Each entry says whether it is for writes, has the seconds, and says whether a request creates a credential.
 SLOW_ROUTES = (
     (
         True,
+        30,
+        False,
+        "/(?:auth/token/renew$|auth/token/renew-accessor$|auth/token/renew-self$|sys/leases/renew$|sys/leases/renew/.|sys/leases/revoke$|sys/leases/revoke-force/.|sys/leases/revoke-prefix/.|sys/leases/revoke/.|sys/mfa/validate$|sys/renew$|sys/renew/.|sys/revoke$|sys/revoke-force/.|sys/revoke-prefix/.|sys/revoke/.)",
+    ),
+    (
+        True,
+        10,
+        False,
+        "/(?:sys/storage/raft/hold$|sys/storage/raft/snapshot-auto/config/[^/]+$)",
+    ),
+    (
+        False,
+        0,
+        False,
+        "/(?:auth/token|sys)/",
+    ),
+    (
+        True,
+        0,
+        False,
+        "/(?:auth/token|sys)/",
+    ),
+    (
+        True,
         85,
+        False,
         "/(?:login/.)",
     ),
     (
         True,
         75,
+        False,
         "/(?:login$|login/.)",
     ),
     (
         False,
         30,
-        "/(?:config$|creds/.|creds/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|login$|oidc/callback$|roleset/[^/]+/key$|roleset/[^/]+/token$|static-account/[^/]+/key$|static-account/[^/]+/token$|sts/[^/]+$|token/[^/]+$)",
+        True,
+        "/(?:creds/.|creds/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|roleset/[^/]+/key$|roleset/[^/]+/token$|static-account/[^/]+/key$|static-account/[^/]+/token$|sts/[^/]+$|token/[^/]+$)",
+    ),
+    (
+        False,
+        30,
+        False,
+        "/(?:config$|login$|oidc/callback$)",
     ),
     (
         True,
         30,
-        "/(?:auth/token/renew$|auth/token/renew-accessor$|auth/token/renew-self$|cel/login$|config$|config/[^/]+$|config/connection$|config/rotate-root$|creds/[^/]+$|crls/[^/]+$|impersonated-account/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|library/.|library/manage/.|login$|login/.|oidc/auth_url$|oidc/callback$|oidc/poll$|role/[^/]+$|roles/[^/]+$|roles/[^/]+/import$|roleset/[^/]+$|roleset/[^/]+/import$|roleset/[^/]+/key$|roleset/[^/]+/rotate$|roleset/[^/]+/rotate-key$|roleset/[^/]+/token$|rotate-role/.|rotate-role/[^/]+$|rotate-root$|rotate-root/[^/]+$|rotate/.|static-account/[^/]+$|static-account/[^/]+/import$|static-account/[^/]+/key$|static-account/[^/]+/rotate-key$|static-account/[^/]+/token$|static-role/.|static-roles/[^/]+$|sts/[^/]+$|sys/leases/renew$|sys/leases/renew/.|sys/leases/revoke$|sys/leases/revoke-force/.|sys/leases/revoke-prefix/.|sys/leases/revoke/.|sys/mfa/validate$|sys/renew$|sys/renew/.|sys/revoke$|sys/revoke-force/.|sys/revoke-prefix/.|sys/revoke/.|token/[^/]+$)",
+        True,
+        "/(?:config/rotate-root$|creds/[^/]+$|impersonated-account/[^/]+/token$|key/[^/]+$|library/.|library/manage/.|roleset/[^/]+/key$|roleset/[^/]+/rotate$|roleset/[^/]+/rotate-key$|roleset/[^/]+/token$|rotate-role/.|rotate-role/[^/]+$|rotate-root$|rotate-root/[^/]+$|rotate/.|static-account/[^/]+/key$|static-account/[^/]+/rotate-key$|static-account/[^/]+/token$|sts/[^/]+$|token/[^/]+$)",
     ),
     (
         True,
-        10,
-        "/(?:sys/storage/raft/hold$|sys/storage/raft/snapshot-auto/config/[^/]+$)",
+        30,
+        False,
+        "/(?:cel/login$|config$|config/[^/]+$|config/connection$|crls/[^/]+$|impersonated-account/[^/]+$|library/.|login$|login/.|oidc/auth_url$|oidc/callback$|oidc/poll$|role/[^/]+$|roles/[^/]+$|roles/[^/]+/import$|roleset/[^/]+$|roleset/[^/]+/import$|static-account/[^/]+$|static-account/[^/]+/import$|static-role/.|static-roles/[^/]+$)",
     ),
 )
-#: It has the times of the gRPC methods that wait for another system.
-SLOW_METHODS = {
-    "strongroom.v1.DatabaseService/GenerateCredentials": 30,
-    "strongroom.v1.LeaseService/RenewLease": 30,
-    "strongroom.v1.LeaseService/RevokeLease": 30,
-    "strongroom.v1.TokenService/RenewSelf": 30,
+#: It has the request that each gRPC method stands for. A name in braces is a field of the method's request.
+METHODS = {
+    "strongroom.v1.DatabaseService/GenerateCredentials": ("read", "{mount}/creds/{role}", 30, True),
+    "strongroom.v1.DatabaseService/GetStaticCredentials": ("read", "{mount}/static-creds/{role}", 0, False),
+    "strongroom.v1.KvService/Delete": ("delete", "{mount}/data/{path}", 0, False),
+    "strongroom.v1.KvService/Get": ("read", "{mount}/data/{path}", 0, False),
+    "strongroom.v1.KvService/GetMany": ("read", "{mount}/data/*", 0, False),
+    "strongroom.v1.KvService/GetMetadata": ("read", "{mount}/metadata/{path}", 0, False),
+    "strongroom.v1.KvService/List": ("list", "{mount}/metadata/{path}", 0, False),
+    "strongroom.v1.KvService/Put": ("write", "{mount}/data/{path}", 0, False),
+    "strongroom.v1.KvService/PutMany": ("write", "{mount}/data/*", 0, False),
+    "strongroom.v1.LeaseService/LookupLease": ("write", "sys/leases/lookup", 0, False),
+    "strongroom.v1.LeaseService/RenewLease": ("write", "sys/leases/renew", 30, False),
+    "strongroom.v1.LeaseService/RevokeLease": ("write", "sys/leases/revoke", 30, False),
+    "strongroom.v1.LogicalService/Download": ("read", "{path}", 0, False),
+    "strongroom.v1.SysService/SealStatus": ("read", "sys/seal-status", 0, False),
+    "strongroom.v1.SysService/Status": ("read", "sys/health", 0, False),
+    "strongroom.v1.SysService/Unseal": ("write", "sys/unseal", 0, False),
+    "strongroom.v1.TokenService/CreateToken": ("write", "auth/token/create/{role}", 0, False),
+    "strongroom.v1.TokenService/LookupSelf": ("read", "auth/token/lookup-self", 0, False),
+    "strongroom.v1.TokenService/RenewSelf": ("write", "auth/token/renew-self", 30, False),
+    "strongroom.v1.TokenService/RevokeSelf": ("write", "auth/token/revoke-self", 0, False),
+    "strongroom.v1.TransitService/Decrypt": ("write", "{mount}/decrypt/{key}", 0, False),
+    "strongroom.v1.TransitService/Encrypt": ("write", "{mount}/encrypt/{key}", 0, False),
+    "strongroom.v1.TransitService/Hmac": ("write", "{mount}/hmac/{key}", 0, False),
+    "strongroom.v1.TransitService/Rewrap": ("write", "{mount}/rewrap/{key}", 0, False),
+    "strongroom.v1.TransitService/Sign": ("write", "{mount}/sign/{key}", 0, False),
+    "strongroom.v1.TransitService/Verify": ("write", "{mount}/verify/{key}", 0, False),
+    "strongroom.v1.WatchService/Watch": ("watch", "{mount}/data/{path}", 0, False),
 }

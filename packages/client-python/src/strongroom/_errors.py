@@ -19,6 +19,8 @@ class StrongroomError(Exception):
     _uncertain = False
     #: Whether the node has found fault with the request or its credential.
     _rejected = False
+    #: Whether the client has left a node that gave no sign of life.
+    _silent = False
 
     @property
     def retryable(self) -> bool:

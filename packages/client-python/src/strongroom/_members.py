@@ -23,6 +23,10 @@ from .v1 import logical_pb2 as pb
 Body = dict[str, Any]
 
 PROBE_SECONDS = 2
+#: A request that creates a credential leaves its node only after the probes have failed for this long.
+DOUBT_SECONDS = 3 * PROBE_SECONDS
+#: The pause between two of those probes.
+_REPROBE_SECONDS = 0.5
 #: In a longer time without a response, another server could have taken a member's address.
 _PROOF_SECONDS = 10
 _REFRESH_SECONDS = 60
@@ -45,6 +49,7 @@ class Member(Node):
         #: The streams that are open or opening there. Each notices by itself if the node hangs.
         self.streams = 0
         self.probing: asyncio.Task[Body | None] | None = None
+        self.rechecking: asyncio.Task[Body | None] | None = None
         self._causes = Causes()
 
     def trial(self) -> Member:
@@ -68,6 +73,11 @@ class Member(Node):
     async def is_alive(self) -> bool:
         """Asks for a sign of life: the answer to a knock, or else a read of its health."""
         return await self.knock() or _serves(await self.read("sys/health", seconds=LONGEST_SECONDS) or {})
+
+    async def recheck(self) -> Body | None:
+        """Reads the health with more time than a probe has, and past the slow calls that may fill the connection."""
+        with contextlib.closing(self.trial()) as trial:
+            return await trial.read("sys/health", seconds=DOUBT_SECONDS)
 
     async def read(self, path: str, token: str = "", *, seconds: float = PROBE_SECONDS) -> Body | None:
         """Makes one attempt. Returns the body of the response, or None after a failure."""
@@ -139,12 +149,19 @@ class Members:
         """
         if node.probing is None or node.probing.done():
             node.probing = self._tasks.start(self._probe(node, routine))
-        await asyncio.wait([probing := node.probing])
-        return None if probing.cancelled() else probing.result()
+        return await _shared(node.probing)
 
-    async def is_serving(self, node: Member) -> bool:
+    async def serves_now(self, node: Member) -> bool:
         """Asks twice, since the first probe may be a shared one whose time is almost over."""
         return _serves(await self.probe(node) or await self.probe(node) or {})
+
+    async def serves_soon(self, node: Member) -> bool:
+        """Asks until the node serves, or it is cancelled."""
+        while True:
+            health = await self.probe(node) or await self._recheck(node)
+            if health is not None and _serves(health):
+                return True
+            await asyncio.sleep(_REPROBE_SECONDS)
 
     async def discover(self, token: Callable[[], str]) -> None:
         """Keeps the members current until it is cancelled."""
@@ -190,6 +207,13 @@ class Members:
         if health is not None or not routine or not node.streams:
             self._judge(node, health)
         return health
+
+    async def _recheck(self, node: Member) -> Body | None:
+        if node.is_closed:
+            return None
+        if node.rechecking is None or node.rechecking.done():
+            node.rechecking = self._tasks.start(node.recheck())
+        return await _shared(node.rechecking)
 
     def _judge(self, node: Member, health: Body | None) -> None:
         if self._is_ours(health):
@@ -272,6 +296,12 @@ class Members:
     async def _time(self, node: Member) -> float:
         start = time.monotonic()
         return time.monotonic() - start if self._is_ours(await node.read("sys/health")) else math.inf
+
+
+async def _shared(reading: asyncio.Task[Body | None]) -> Body | None:
+    """Waits for a read of the health, which goes on for the other calls if this one is cancelled."""
+    await asyncio.wait([reading])
+    return None if reading.cancelled() else reading.result()
 
 
 def _serves(health: Body) -> bool:

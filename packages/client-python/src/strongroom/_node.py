@@ -41,8 +41,8 @@ _OPTIONS = {
     "grpc.min_reconnect_backoff_ms": LONGEST_SECONDS * 1000,
     # Pings end the calls and watches of a node that hangs or has vanished.
     "grpc.keepalive_time_ms": 10_000,
-    "grpc.keepalive_timeout_ms": 5000,
-    "grpc.http2.ping_timeout_ms": 5000,
+    "grpc.keepalive_timeout_ms": 6000,
+    "grpc.http2.ping_timeout_ms": 6000,
     "grpc.http2.max_pings_without_data": 0,
 }
 _BROKEN = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN", "INTERNAL"}
@@ -86,6 +86,10 @@ class Node:
     @property
     def is_connecting(self) -> bool:
         return self._heard is not None
+
+    @property
+    def is_closed(self) -> bool:
+        return self._closed
 
     async def call(self, method: str, request: bytes, headers: Headers, timeout: float, *, batchable: bool) -> bytes:
         """Makes one attempt. Frequent calls share a stream, which takes far less CPU time on both sides."""

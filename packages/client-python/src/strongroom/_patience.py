@@ -31,21 +31,25 @@ async def knock(address: str) -> bool:
 
 @contextlib.asynccontextmanager
 async def while_alive(
-    seconds: float, is_alive: Callable[[], Awaitable[bool]], longest: float = LONGEST_SECONDS
+    seconds: float, is_alive: Callable[[], Awaitable[bool]], longest: float = LONGEST_SECONDS, *, answer: float = 0
 ) -> AsyncGenerator[None]:
-    """Works like `asyncio.timeout`. After half of the time it asks for a sign of life, with which that begins again."""
+    """Works like `asyncio.timeout`. After half of the time it asks for a sign of life, with which that begins again.
+
+    Each question gets at least `answer` seconds, even beyond the time. The first one is asked early to leave room.
+    """
     loop = asyncio.get_running_loop()
     end, grace = loop.time() + longest, max(seconds, CONNECT_SECONDS)
+    pause = min(seconds / 2, max(seconds / 3, seconds - answer))
 
     async def ask() -> None:
         while await is_alive() and not limit.expired():
-            limit.reschedule(min(end, loop.time() + grace))
+            limit.reschedule(min(end, loop.time() + max(grace, grace / 2 + answer)))
             await asyncio.sleep(grace / 2)
 
-    async with asyncio.timeout(seconds) as limit:
+    async with asyncio.timeout(min(longest, max(seconds, pause + answer))) as limit:
         # Most work ends before the first question, and then costs no task.
         asking: list[asyncio.Task[None]] = []
-        first = loop.call_later(seconds / 2, lambda: asking.append(loop.create_task(ask())))
+        first = loop.call_later(pause, lambda: asking.append(loop.create_task(ask())))
         try:
             yield
         finally:

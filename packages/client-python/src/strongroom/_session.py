@@ -14,7 +14,6 @@ from typing import Any, NamedTuple
 from google.protobuf.message import Message
 
 from . import _green
-from ._declared import SLOW_METHODS, SLOW_ROUTES
 from ._errors import (
     FORKED,
     ForkError,
@@ -29,12 +28,13 @@ from ._errors import (
     without_frames,
 )
 from ._keeper import Grant, Keeper, Tasks, backoff, wait
-from ._members import PROBE_SECONDS, Member, Members
+from ._members import DOUBT_SECONDS, PROBE_SECONDS, Member, Members
 from ._methods import TokenFile, WrappedAppRole
 from ._node import Headers
 from ._paths import NODE_PATH, REPEATABLE
 from ._patience import while_alive
 from ._refusals import Refusals
+from ._routes import route_of
 from ._settings import Settings, checked_token
 from ._types import Response, encode
 from .v1 import logical_pb2, token_pb2
@@ -44,7 +44,6 @@ _SETTLING = {"check_and_set_mismatch", "check_and_set_required", "invalid_reques
 #: The server might execute a repeated write to these paths twice.
 _IGNORES_KEY = re.compile(rf"(?!sys/({REPEATABLE}))(?is:(.*/)?sys/)")
 _NODE_PATH = re.compile(NODE_PATH)
-_SLOW_ROUTES = [(is_write, seconds, re.compile(pattern)) for is_write, seconds, pattern in SLOW_ROUTES]
 _TOKEN_FILE_SECONDS = 2
 
 _timeout: ContextVar[float | None] = ContextVar("timeout", default=None)
@@ -173,9 +172,11 @@ class Session:
         left = max(0.001, deadline - time.monotonic())
         share, members = max(1, left / 3), self.members
         given = isinstance(request, logical_pb2.ExecuteRequest) and bool(_NODE_PATH.match(request.path))
-        route_seconds = _route_seconds(method, request)
+        route = route_of(method, request)
+        # No attempt lasts beyond the end, and none begins after the deadline.
+        due, end = deadline, deadline + (0 if _timeout.get() else route.seconds)
         # A node does not learn that a client has left a call on a shared stream.
-        batchable = batchable and not route_seconds
+        batchable = batchable and not route.seconds
         members.called = True
         last: StrongroomError | None = None
         doubt: StrongroomError | None = None
@@ -188,13 +189,19 @@ class Session:
                     node = await self._proven(node, left)
                 start = time.monotonic()
                 left = max(0.001, deadline - start)
-                quiet, limit = self._limits(left, share, route_seconds, has_others=len(nodes) > 1)
+                quiet, limit = self._limits(left, share, has_others=len(nodes) > 1)
+                limit = max(left, end - start) if route.seconds else limit
                 call = node.call(method, data, headers, limit, batchable=batchable)
-                reply = await (self._while_alive(node, call, quiet, limit) if limit > quiet else call)
+                if limit > quiet:
+                    call = self._while_alive(node, call, quiet, limit, creates=route.creates)
+                reply = await call
                 node.proven = start
                 return reply
             except StrongroomError as error:
                 error.address = node.address
+                # The longer wait for this node must not use up the time for the others.
+                if route.creates and error._silent and len(nodes) > 1:
+                    deadline = min(end, due + DOUBT_SECONDS)
                 doubt = error if error._uncertain else doubt
                 final = error._recovery not in ("now", "elsewhere", "uncertain")
                 needs_operator = error._recovery == "elsewhere"
@@ -220,22 +227,26 @@ class Session:
         except TimeoutError:
             raise no_response(first.address, "the deadline has passed", sent=False) from None
 
-    def _limits(self, left: float, share: float, route_seconds: float, *, has_others: bool) -> tuple[float, float]:
-        """Returns the seconds of an attempt without a sign of life, and with one. A node that hangs leaves time."""
+    def _limits(self, left: float, share: float, *, has_others: bool) -> tuple[float, float]:
+        """Returns the seconds of an attempt without a sign of life, and with one for a route that is not slow."""
         # Members that it has learned must not shorten the time that a client with one address gives a slow call.
         is_alone = len(self.members.given) == 1
         quiet = min(left, (share + PROBE_SECONDS if has_others else left) if is_alone else share)
-        if route_seconds:
-            return quiet, left + (0 if _timeout.get() else route_seconds)
         return quiet, left if is_alone else quiet
 
-    async def _while_alive(self, node: Member, call: Awaitable[bytes], quiet: float, longest: float) -> bytes:
+    async def _while_alive(
+        self, node: Member, call: Awaitable[bytes], quiet: float, longest: float, *, creates: bool
+    ) -> bytes:
         """Waits for an attempt beyond the quiet time only while its node serves."""
+        serves = self.members.serves_soon if creates else self.members.serves_now
+        answer = DOUBT_SECONDS if creates else min(PROBE_SECONDS, quiet * 2 / 3)
         try:
-            async with while_alive(quiet, lambda: self.members.is_serving(node), longest):
+            async with while_alive(quiet, lambda: serves(node), longest, answer=answer):
                 return await call
         except TimeoutError:
-            raise no_response(node.address, "it hangs", sent=not node.is_connecting) from None
+            error = no_response(node.address, "it hangs", sent=not node.is_connecting)
+            error._silent = True
+            raise error from None
 
     async def _discover(self) -> None:
         if self.token.current is None:
@@ -294,14 +305,6 @@ class Session:
             return reply.info.ttl_seconds
 
         return Grant(token, ttl, renew if renewable else None)
-
-
-def _route_seconds(method: str, request: Message) -> float:
-    """Returns the time that the server may spend at another system. A mount can have any path, so the end decides."""
-    if not isinstance(request, logical_pb2.ExecuteRequest):
-        return SLOW_METHODS.get(method, 0)
-    writes, path = request.operation not in (logical_pb2.OPERATION_READ, logical_pb2.OPERATION_LIST), f"/{request.path}"
-    return next((seconds for is_write, seconds, route in _SLOW_ROUTES if is_write == writes and route.search(path)), 0)
 
 
 def _more_telling(before: StrongroomError, error: StrongroomError, deadline: float) -> StrongroomError:

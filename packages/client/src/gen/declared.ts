@@ -26,19 +26,47 @@ export const RECOVERIES: ReadonlyMap<string, Recovery> = new Map([
   ["audit_outcome_unknown", "uncertain"],
 ]);
 
-/** It has the routes that wait for another system, the slowest first. A pattern is found in a slash and the path. */
-export const SLOW_ROUTES: readonly { readonly isWrite: boolean; readonly ms: number; readonly pattern: RegExp }[] = [
-  { isWrite: true, ms: 85000, pattern: /\/(?:login\/.)/ },
-  { isWrite: true, ms: 75000, pattern: /\/(?:login$|login\/.)/ },
-  { isWrite: false, ms: 30000, pattern: /\/(?:config$|creds\/.|creds\/[^/]+$|impersonated-account\/[^/]+\/token$|key\/[^/]+$|login$|oidc\/callback$|roleset\/[^/]+\/key$|roleset\/[^/]+\/token$|static-account\/[^/]+\/key$|static-account\/[^/]+\/token$|sts\/[^/]+$|token\/[^/]+$)/ },
-  { isWrite: true, ms: 30000, pattern: /\/(?:auth\/token\/renew$|auth\/token\/renew-accessor$|auth\/token\/renew-self$|cel\/login$|config$|config\/[^/]+$|config\/connection$|config\/rotate-root$|creds\/[^/]+$|crls\/[^/]+$|impersonated-account\/[^/]+$|impersonated-account\/[^/]+\/token$|key\/[^/]+$|library\/.|library\/manage\/.|login$|login\/.|oidc\/auth_url$|oidc\/callback$|oidc\/poll$|role\/[^/]+$|roles\/[^/]+$|roles\/[^/]+\/import$|roleset\/[^/]+$|roleset\/[^/]+\/import$|roleset\/[^/]+\/key$|roleset\/[^/]+\/rotate$|roleset\/[^/]+\/rotate-key$|roleset\/[^/]+\/token$|rotate-role\/.|rotate-role\/[^/]+$|rotate-root$|rotate-root\/[^/]+$|rotate\/.|static-account\/[^/]+$|static-account\/[^/]+\/import$|static-account\/[^/]+\/key$|static-account\/[^/]+\/rotate-key$|static-account\/[^/]+\/token$|static-role\/.|static-roles\/[^/]+$|sts\/[^/]+$|sys\/leases\/renew$|sys\/leases\/renew\/.|sys\/leases\/revoke$|sys\/leases\/revoke-force\/.|sys\/leases\/revoke-prefix\/.|sys\/leases\/revoke\/.|sys\/mfa\/validate$|sys\/renew$|sys\/renew\/.|sys\/revoke$|sys\/revoke-force\/.|sys\/revoke-prefix\/.|sys\/revoke\/.|token\/[^/]+$)/ },
-  { isWrite: true, ms: 10000, pattern: /\/(?:sys\/storage\/raft\/hold$|sys\/storage\/raft\/snapshot-auto\/config\/[^/]+$)/ },
+/** It has the routes that wait for another system. The first pattern that is found in a slash and the path counts. */
+export const SLOW_ROUTES: readonly { readonly isWrite: boolean; readonly ms: number; readonly creates: boolean; readonly pattern: RegExp }[] = [
+  { isWrite: true, ms: 30000, creates: false, pattern: /\/(?:auth\/token\/renew$|auth\/token\/renew-accessor$|auth\/token\/renew-self$|sys\/leases\/renew$|sys\/leases\/renew\/.|sys\/leases\/revoke$|sys\/leases\/revoke-force\/.|sys\/leases\/revoke-prefix\/.|sys\/leases\/revoke\/.|sys\/mfa\/validate$|sys\/renew$|sys\/renew\/.|sys\/revoke$|sys\/revoke-force\/.|sys\/revoke-prefix\/.|sys\/revoke\/.)/ },
+  { isWrite: true, ms: 10000, creates: false, pattern: /\/(?:sys\/storage\/raft\/hold$|sys\/storage\/raft\/snapshot-auto\/config\/[^/]+$)/ },
+  { isWrite: false, ms: 0, creates: false, pattern: /\/(?:auth\/token|sys)\// },
+  { isWrite: true, ms: 0, creates: false, pattern: /\/(?:auth\/token|sys)\// },
+  { isWrite: true, ms: 85000, creates: false, pattern: /\/(?:login\/.)/ },
+  { isWrite: true, ms: 75000, creates: false, pattern: /\/(?:login$|login\/.)/ },
+  { isWrite: false, ms: 30000, creates: true, pattern: /\/(?:creds\/.|creds\/[^/]+$|impersonated-account\/[^/]+\/token$|key\/[^/]+$|roleset\/[^/]+\/key$|roleset\/[^/]+\/token$|static-account\/[^/]+\/key$|static-account\/[^/]+\/token$|sts\/[^/]+$|token\/[^/]+$)/ },
+  { isWrite: false, ms: 30000, creates: false, pattern: /\/(?:config$|login$|oidc\/callback$)/ },
+  { isWrite: true, ms: 30000, creates: true, pattern: /\/(?:config\/rotate-root$|creds\/[^/]+$|impersonated-account\/[^/]+\/token$|key\/[^/]+$|library\/.|library\/manage\/.|roleset\/[^/]+\/key$|roleset\/[^/]+\/rotate$|roleset\/[^/]+\/rotate-key$|roleset\/[^/]+\/token$|rotate-role\/.|rotate-role\/[^/]+$|rotate-root$|rotate-root\/[^/]+$|rotate\/.|static-account\/[^/]+\/key$|static-account\/[^/]+\/rotate-key$|static-account\/[^/]+\/token$|sts\/[^/]+$|token\/[^/]+$)/ },
+  { isWrite: true, ms: 30000, creates: false, pattern: /\/(?:cel\/login$|config$|config\/[^/]+$|config\/connection$|crls\/[^/]+$|impersonated-account\/[^/]+$|library\/.|login$|login\/.|oidc\/auth_url$|oidc\/callback$|oidc\/poll$|role\/[^/]+$|roles\/[^/]+$|roles\/[^/]+\/import$|roleset\/[^/]+$|roleset\/[^/]+\/import$|static-account\/[^/]+$|static-account\/[^/]+\/import$|static-role\/.|static-roles\/[^/]+$)/ },
 ];
 
-/** It has the times of the gRPC methods that wait for another system. */
-export const SLOW_METHODS: ReadonlyMap<string, number> = new Map([
-  ["strongroom.v1.DatabaseService/GenerateCredentials", 30000],
-  ["strongroom.v1.LeaseService/RenewLease", 30000],
-  ["strongroom.v1.LeaseService/RevokeLease", 30000],
-  ["strongroom.v1.TokenService/RenewSelf", 30000],
+/** It has the request that each gRPC method stands for. A name in braces is a field of the method's request. */
+export const METHODS: ReadonlyMap<string, { readonly operation: string; readonly path: string; readonly ms: number; readonly creates: boolean }> = new Map([
+  ["strongroom.v1.DatabaseService/GenerateCredentials", { operation: "read", path: "{mount}/creds/{role}", ms: 30000, creates: true }],
+  ["strongroom.v1.DatabaseService/GetStaticCredentials", { operation: "read", path: "{mount}/static-creds/{role}", ms: 0, creates: false }],
+  ["strongroom.v1.KvService/Delete", { operation: "delete", path: "{mount}/data/{path}", ms: 0, creates: false }],
+  ["strongroom.v1.KvService/Get", { operation: "read", path: "{mount}/data/{path}", ms: 0, creates: false }],
+  ["strongroom.v1.KvService/GetMany", { operation: "read", path: "{mount}/data/*", ms: 0, creates: false }],
+  ["strongroom.v1.KvService/GetMetadata", { operation: "read", path: "{mount}/metadata/{path}", ms: 0, creates: false }],
+  ["strongroom.v1.KvService/List", { operation: "list", path: "{mount}/metadata/{path}", ms: 0, creates: false }],
+  ["strongroom.v1.KvService/Put", { operation: "write", path: "{mount}/data/{path}", ms: 0, creates: false }],
+  ["strongroom.v1.KvService/PutMany", { operation: "write", path: "{mount}/data/*", ms: 0, creates: false }],
+  ["strongroom.v1.LeaseService/LookupLease", { operation: "write", path: "sys/leases/lookup", ms: 0, creates: false }],
+  ["strongroom.v1.LeaseService/RenewLease", { operation: "write", path: "sys/leases/renew", ms: 30000, creates: false }],
+  ["strongroom.v1.LeaseService/RevokeLease", { operation: "write", path: "sys/leases/revoke", ms: 30000, creates: false }],
+  ["strongroom.v1.LogicalService/Download", { operation: "read", path: "{path}", ms: 0, creates: false }],
+  ["strongroom.v1.SysService/SealStatus", { operation: "read", path: "sys/seal-status", ms: 0, creates: false }],
+  ["strongroom.v1.SysService/Status", { operation: "read", path: "sys/health", ms: 0, creates: false }],
+  ["strongroom.v1.SysService/Unseal", { operation: "write", path: "sys/unseal", ms: 0, creates: false }],
+  ["strongroom.v1.TokenService/CreateToken", { operation: "write", path: "auth/token/create/{role}", ms: 0, creates: false }],
+  ["strongroom.v1.TokenService/LookupSelf", { operation: "read", path: "auth/token/lookup-self", ms: 0, creates: false }],
+  ["strongroom.v1.TokenService/RenewSelf", { operation: "write", path: "auth/token/renew-self", ms: 30000, creates: false }],
+  ["strongroom.v1.TokenService/RevokeSelf", { operation: "write", path: "auth/token/revoke-self", ms: 0, creates: false }],
+  ["strongroom.v1.TransitService/Decrypt", { operation: "write", path: "{mount}/decrypt/{key}", ms: 0, creates: false }],
+  ["strongroom.v1.TransitService/Encrypt", { operation: "write", path: "{mount}/encrypt/{key}", ms: 0, creates: false }],
+  ["strongroom.v1.TransitService/Hmac", { operation: "write", path: "{mount}/hmac/{key}", ms: 0, creates: false }],
+  ["strongroom.v1.TransitService/Rewrap", { operation: "write", path: "{mount}/rewrap/{key}", ms: 0, creates: false }],
+  ["strongroom.v1.TransitService/Sign", { operation: "write", path: "{mount}/sign/{key}", ms: 0, creates: false }],
+  ["strongroom.v1.TransitService/Verify", { operation: "write", path: "{mount}/verify/{key}", ms: 0, creates: false }],
+  ["strongroom.v1.WatchService/Watch", { operation: "watch", path: "{mount}/data/{path}", ms: 0, creates: false }],
 ]);

@@ -9,7 +9,7 @@ import {
   Operation,
 } from "@strongroom/proto";
 import { fromUtf8, isLoopback } from "@strongroom/runtime";
-import { SLOW_METHODS } from "../gen/declared.ts";
+import { METHODS } from "../gen/declared.ts";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { formatAddress, parseAddress, type TargetAddress } from "./address.ts";
 import type { CallChannel as Channel, ChannelParts, StreamMethod, Try, UnaryMethod } from "./channel.ts";
@@ -20,7 +20,7 @@ import { readFailure } from "./failure.ts";
 import { type MemberAccess, Members, PROBE_MS, serves } from "./members.ts";
 import { NODE_PATH } from "./node-paths.ts";
 import { LONGEST_WAIT_MS } from "./patience.ts";
-import { routeTimeMs } from "./route-time.ts";
+import { QUICK_ROUTE, type RouteTime, routeTimeOf } from "./route-time.ts";
 
 interface CallerOptions extends Pick<FailoverOptions<Channel>, "deadlineMs" | "retry"> {
   readonly addresses: readonly TargetAddress[];
@@ -81,14 +81,14 @@ export class Caller {
     options: CallOptions = {},
   ): Promise<MessageShape<O>> {
     const executed = (method as unknown) === LogicalService.method.execute ? (request as Executed) : undefined;
-    const routeMs = executed === undefined ? (SLOW_METHODS.get(methodName(method)) ?? 0) : executedTimeMs(executed);
+    const route = executed === undefined ? (METHODS.get(methodName(method)) ?? QUICK_ROUTE) : executedTime(executed);
     // A slow call would keep a shared stream open.
-    const batchable = kind.token !== undefined && kind.nodeLocal !== true && routeMs === 0;
+    const batchable = kind.token !== undefined && kind.nodeLocal !== true && route.ms === 0;
     const metadata = batchable ? this.#sharedMetadata(kind) : this.#metadata(kind);
     const staysWithGiven = kind.nodeLocal === true || (executed !== undefined && NODE_PATH.test(executed.path));
     return this.#failover.call(
       (channel, timeoutMs, signal) => channel.unary(method, request, { metadata, batchable, timeoutMs, signal }),
-      staysWithGiven || routeMs > 0 ? { ...kind, staysWithGiven, routeMs } : kind,
+      staysWithGiven || route.ms > 0 ? { ...kind, staysWithGiven, route } : kind,
       options,
     );
   }
@@ -122,7 +122,8 @@ export class Caller {
         return isPlain && !isLoopback(address.host) ? undefined : formatAddress(address);
       },
       open: (address) => open(parseAddress(address, 0)),
-      read: (channel, path, token) => this.#read(channel, path, { token, timeoutMs: PROBE_MS, signal: undefined }),
+      read: (channel, path, token, timeoutMs = PROBE_MS) =>
+        this.#read(channel, path, { token, timeoutMs, signal: undefined }),
       readFailure,
       awaitHealth: (channel, signal) => this.#awaitHealth(channel, signal),
     };
@@ -159,6 +160,6 @@ export class Caller {
   }
 }
 
-function executedTimeMs({ operation, path }: Executed): number {
-  return routeTimeMs(path, { isWrite: operation !== Operation.READ && operation !== Operation.LIST });
+function executedTime({ operation, path }: Executed): RouteTime {
+  return routeTimeOf(path, { isWrite: operation !== Operation.READ && operation !== Operation.LIST });
 }

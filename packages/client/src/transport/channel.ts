@@ -49,9 +49,9 @@ const OPTIONS: ClientOptions = {
   "grpc.max_reconnect_backoff_ms": 1000,
   // Looks up a name again soon if it could not be resolved or has moved to another address.
   "grpc.dns_min_time_between_resolutions_ms": 1000,
-  // Pings detect a node whose machine has vanished.
+  // Pings detect a node whose machine has vanished. One that only pauses must keep the connection, and its running calls.
   "grpc.keepalive_time_ms": 10_000,
-  "grpc.keepalive_timeout_ms": 3000,
+  "grpc.keepalive_timeout_ms": 6000,
 };
 
 export type UnaryMethod<I extends DescMessage, O extends DescMessage> = DescMethod & {

@@ -6,21 +6,13 @@
 import { asError, backoffMs, type Clock, type Random, sleep, type Timers } from "@strongroom/runtime";
 import { type CallError, ClientOptionsError, NotCommittedError, OutcomeUnknownError } from "../errors.ts";
 import type { CallOptions, RetryOptions } from "../types.ts";
+import { type AttemptTime, CallTime, TRY_MS_MIN } from "./call-time.ts";
 import { type Failure, isInvalidToken, isUntrusted, REJECTING, unavailable } from "./failure.ts";
 import { status } from "./grpc-status.ts";
-import { type Endpoint, type Member, type Members, PROBE_MS } from "./members.ts";
+import type { Endpoint, Member, Members } from "./members.ts";
 import { whileAlive } from "./patience.ts";
+import { QUICK_ROUTE, type RouteTime } from "./route-time.ts";
 import { linkedController, TIMER_MS_MAX, throwIfAborted } from "./signals.ts";
-
-/** With several nodes, one attempt may use this part of the remaining time before the next node is tried. */
-const TRY_SHARE = 1 / 3;
-const TRY_MS_MIN = 1000;
-/**
- * With less than this part of the deadline left, and at most this many milliseconds, another attempt would only hide
- * what the last one reported.
- */
-const LAST_TRY_SHARE = 0.2;
-const LAST_TRY_MS_MAX = 200;
 
 export interface FailoverOptions<Channel extends Endpoint> {
   readonly members: Members<Channel>;
@@ -67,21 +59,12 @@ export interface CallKind {
   /** The call may concern the node that receives it, so it goes to no learned member. */
   readonly staysWithGiven?: boolean;
   /** The time that the server may spend at another system. An attempt gets it too, while its node serves. */
-  readonly routeMs?: number;
+  readonly route?: RouteTime;
   readonly onFailure?: (failure: Failure) => void;
 }
 
 /** Makes one attempt, which must end within `tryMs` and with `signal`. */
 type Attempt<Channel, T> = (channel: Channel, tryMs: number, signal: AbortSignal | undefined) => Promise<T>;
-
-interface AttemptLimits {
-  /** The longest wait without a sign of life. */
-  readonly quietMs: number;
-  readonly longestMs: number;
-  /** The node must learn that the client has left, because it may be creating a credential. */
-  readonly cancels: boolean;
-  readonly signal: AbortSignal | undefined;
-}
 
 export class Failover<Channel extends Endpoint> {
   readonly #options: FailoverOptions<Channel>;
@@ -96,10 +79,10 @@ export class Failover<Channel extends Endpoint> {
   async call<T>(attempt: Attempt<Channel, T>, kind: CallKind, options: CallLimits): Promise<T> {
     const { signal, softDeadlineMs = this.#options.deadlineMs, deadlineMs = softDeadlineMs } = options;
     const { clock } = this.#parts;
-    const { members, readFailure, retry, triesEachLearned, retryAfterMsMax = Number.POSITIVE_INFINITY } = this.#options;
+    const { members, readFailure } = this.#options;
+    const { route = QUICK_ROUTE } = kind;
     const nodes = (): readonly Member<Channel>[] => (kind.staysWithGiven ? members.given : members.usable);
-    const endMs = clock.monotonicMs() + deadlineMs;
-    const shareMs = Math.max(TRY_MS_MIN, deadlineMs * TRY_SHARE);
+    const time = new CallTime(clock, { deadlineMs, isSoft: options.deadlineMs === undefined, route });
     const tries = new Tries(kind, clock);
     members.hasCalled = true;
     for (;;) {
@@ -108,15 +91,14 @@ export class Failover<Channel extends Endpoint> {
       const { channel } = node;
       throwIfAborted(channel.address, signal);
       const startMs = clock.monotonicMs();
-      const remainingMs = Math.max(1, endMs - startMs);
       if (members.needsProof(node)) {
-        if (await this.#probeWithin(node, remainingMs, signal)) continue;
+        if (await this.#probeWithin(node, time.remainingMs, signal)) continue;
         throwIfAborted(channel.address, signal);
         throw tries.verdict({ error: silence(channel), kind: "clean" });
       }
       try {
-        const limits = this.#limitsOf(kind, options, { remainingMs, shareMs, hasOthers: nodes().length > 1 });
-        const result = await this.#whileAlive(channel, attempt, limits);
+        const limits = time.ofAttempt({ given: members.given.length, usable: nodes().length });
+        const result = await this.#whileAlive(channel, attempt, limits, signal);
         node.provenMs = startMs;
         return result;
       } catch (thrown) {
@@ -127,14 +109,9 @@ export class Failover<Channel extends Endpoint> {
         kind.onFailure?.(failure);
         if (failure.kind !== "final") members.leave(node);
         const next = nodes().map((each) => each.channel);
-        const maxTries = retry.maxTries + (triesEachLearned ? next.length - members.given.length : 0);
-        const rounds = tries.failed(failure, next, maxTries);
-        const askedMs = tries.askedMs(next[0] as Channel);
-        if (askedMs > retryAfterMsMax) throw tries.verdict(failure);
-        const backoff = { failures: rounds - 1, minMs: retry.firstDelayMs, maxMs: retry.maxDelayMs };
-        const pauseMs = Math.max(0, askedMs) + (Number.isInteger(rounds) ? backoffMs(this.#parts, backoff) : 0);
-        const neededMs = pauseMs + Math.min(LAST_TRY_MS_MAX, deadlineMs * LAST_TRY_SHARE);
-        if (clock.monotonicMs() + neededMs >= endMs) throw tries.verdict(failure);
+        if (thrown instanceof Silence) time.leftSilentNode({ usable: next.length });
+        const pauseMs = this.#pauseAfter(failure, next, tries);
+        if (!time.hasRoomAfter(pauseMs)) throw tries.verdict(failure);
         if (pauseMs > 0) await sleep(this.#parts.timers, pauseMs, signal);
       }
     }
@@ -183,31 +160,33 @@ export class Failover<Channel extends Endpoint> {
     return Promise.race([probing, limit]).finally(() => waiting.abort());
   }
 
-  #limitsOf(
-    { routeMs = 0 }: CallKind,
-    { deadlineMs, signal }: CallOptions,
-    { remainingMs, shareMs, hasOthers }: { remainingMs: number; shareMs: number; hasOthers: boolean },
-  ): AttemptLimits {
-    // Members that it has learned must not shorten the time that a client with one address gives a slow call.
-    const isAlone = this.#options.members.given.length === 1;
-    const aloneMs = hasOthers ? shareMs + PROBE_MS : remainingMs;
-    const quietMs = Math.min(remainingMs, isAlone ? aloneMs : shareMs);
-    if (routeMs === 0) return { quietMs, longestMs: isAlone ? remainingMs : quietMs, cancels: false, signal };
-    return { quietMs, longestMs: remainingMs + (deadlineMs === undefined ? routeMs : 0), cancels: true, signal };
+  /** Returns the milliseconds before the next attempt. Throws if there should be none. */
+  #pauseAfter(failure: Failure, next: readonly Channel[], tries: Tries): number {
+    const { members, retry, triesEachLearned, retryAfterMsMax = Number.POSITIVE_INFINITY } = this.#options;
+    const maxTries = retry.maxTries + (triesEachLearned ? next.length - members.given.length : 0);
+    const rounds = tries.failed(failure, next, maxTries);
+    const askedMs = tries.askedMs(next[0] as Channel);
+    if (askedMs > retryAfterMsMax) throw tries.verdict(failure);
+    const backoff = { failures: rounds - 1, minMs: retry.firstDelayMs, maxMs: retry.maxDelayMs };
+    return Math.max(0, askedMs) + (Number.isInteger(rounds) ? backoffMs(this.#parts, backoff) : 0);
   }
 
   /** Waits for an attempt beyond `quietMs` only while its node serves. Rejects with `Silence` otherwise. */
-  #whileAlive<T>(channel: Channel, attempt: Attempt<Channel, T>, limits: AttemptLimits): Promise<T> {
-    const { quietMs, longestMs, cancels, signal } = limits;
+  #whileAlive<T>(
+    channel: Channel,
+    attempt: Attempt<Channel, T>,
+    { quietMs, longestMs, route }: AttemptTime,
+    signal: AbortSignal | undefined,
+  ): Promise<T> {
     if (longestMs <= quietMs || quietMs >= TIMER_MS_MAX) return attempt(channel, longestMs, signal);
     const { members, readFailure } = this.#options;
-    // A signal of its own would cost a plain read much of its CPU time.
-    const end = cancels ? linkedController(signal) : undefined;
+    // The node must learn that the client has left a slow route. A signal would cost a plain read much of its CPU time.
+    const end = route.ms > 0 ? linkedController(signal) : undefined;
     return new Promise((resolve, reject) => {
       const giveUp = (): void => (end === undefined ? reject(new Silence(channel)) : end.abort());
       const fail = (thrown: unknown): void =>
         reject(end?.signal.aborted ? new Silence(channel, readFailure(asError(thrown), channel.address)) : thrown);
-      const patience = { limitMs: quietMs, isAlive: (asking: AbortSignal) => members.isServing(channel, asking) };
+      const patience = members.patienceWith(channel, { quietMs, creates: route.creates });
       const cancel = whileAlive(this.#parts.timers, patience, giveUp);
       void attempt(channel, longestMs, end?.signal ?? signal)
         .then(resolve, fail)

@@ -15,7 +15,7 @@ import type { HttpConnection, OpenReply, RawReply, RawRequest } from "./http-typ
 import { honorsKey, KEY_HEADER, KeyedWrite, type KeySource } from "./keyed-write.ts";
 import { type MemberAccess, Members, PROBE_MS } from "./members.ts";
 import { NODE_PATH } from "./node-paths.ts";
-import { routeTimeMs } from "./route-time.ts";
+import { QUICK_ROUTE, type RouteTime, routeTimeOf } from "./route-time.ts";
 import { linkedController } from "./signals.ts";
 import { uuidV7 } from "./uuid-v7.ts";
 
@@ -61,7 +61,7 @@ export interface OpenOptions extends CallOptions {
   readonly onFailure?: (error: CallError) => void;
 }
 
-type ExchangeOptions = OpenOptions & { readonly awaitsUnseal?: true; readonly routeMs?: number };
+type ExchangeOptions = OpenOptions & { readonly awaitsUnseal?: true; readonly route?: RouteTime };
 
 /** These routes describe the node, so their 503 is the answer. */
 const NODE_STATE = /^\/v1\/sys\/(?:health|seal-status|unseal|init|leader)\b/;
@@ -132,7 +132,7 @@ export class HttpCaller {
       keyed.isInDoubt = true;
       doubt ??= error;
     };
-    const kind = { write: false, staysWithGiven: isForNode(raw), routeMs: timeOfRouteMs(raw), onFailure };
+    const kind = { write: false, staysWithGiven: isForNode(raw), route: timeOfRoute(raw), onFailure };
     const reply = await this.#failover.call(attempt, kind, options).catch((error: unknown) => {
       const isUnconfirmed = error instanceof CallError && error.cause instanceof ResponseError;
       throw doubt !== undefined && isUnconfirmed ? notRepeated(doubt) : error;
@@ -153,7 +153,7 @@ export class HttpCaller {
   /** Like `open`, but adds the connection's headers and reads the whole response. */
   async forward(request: RawRequest, options: CallOptions): Promise<RawReply> {
     if (!request.target.startsWith("/")) throw new ClientOptionsError("the target of a request must begin with /");
-    const timed = { ...options, routeMs: timeOfRouteMs(request) };
+    const timed = { ...options, route: timeOfRoute(request) };
     const reply = await this.#exchange(this.#withHeaders(request), timed, async (channel, sent, limits) => ({
       ...(await channel.send(sent, limits)),
       address: channel.address,
@@ -169,10 +169,11 @@ export class HttpCaller {
     const { silenceMs, readSilenceMs = silenceMs, signal } = options;
     return this.#exchange(request, { ...options, awaitsUnseal: true }, (channel, sent) => {
       if (!READS.has(sent.method) || readSilenceMs === undefined) return channel.open(sent, { silenceMs, signal });
-      const longestMs = Math.min(readSilenceMs + timeOfRouteMs(sent), silenceMs ?? Number.POSITIVE_INFINITY);
+      const { ms, creates } = timeOfRoute(sent);
+      const longestMs = Math.min(readSilenceMs + ms, silenceMs ?? Number.POSITIVE_INFINITY);
       const patience =
         longestMs > readSilenceMs
-          ? { longestMs, isAlive: (asking: AbortSignal) => this.#members.isServing(channel, asking) }
+          ? { ...this.#members.patienceWith(channel, { quietMs: readSilenceMs, creates }), longestMs }
           : undefined;
       return channel.open(sent, { silenceMs: readSilenceMs, patience, signal });
     });
@@ -212,13 +213,13 @@ export class HttpCaller {
       if (keyed !== undefined && failure.kind === "uncertain") keyed.isInDoubt = true;
       options.onFailure?.(failure.error);
     };
-    const { routeMs = 0 } = options;
+    const { route = QUICK_ROUTE } = options;
     const kind = {
       write,
       requestId,
       atMostOnce: write && !keyed,
       staysWithGiven: isForNode(request),
-      routeMs,
+      route,
       onFailure,
     };
     try {
@@ -243,7 +244,7 @@ export class HttpCaller {
       },
       open: (address) => new HttpChannel(address, connection, parts),
       readFailure: readHttpFailure,
-      read: async (channel, path, token) => {
+      read: async (channel, path, token, tryMs = PROBE_MS) => {
         // The connection's headers may hold a proxy's credential.
         const isTrusted = token !== undefined || given.some(({ address }) => address === channel.address);
         const own = { "x-vault-request": "true", ...(token !== undefined && { "x-vault-token": token }) };
@@ -252,7 +253,7 @@ export class HttpCaller {
           target: `/v1/${path}`,
           headers: { ...(isTrusted && connection.headers), ...own },
         };
-        const { body } = await channel.send(request, { tryMs: PROBE_MS, signal: this.#closed.signal });
+        const { body } = await channel.send(request, { tryMs, signal: this.#closed.signal });
         return JSON.parse(fromUtf8(body)) as JsonObject;
       },
     };
@@ -274,8 +275,8 @@ function isForNode(request: RawRequest): boolean {
   return NODE_PATH.test(pathOf(request));
 }
 
-function timeOfRouteMs(request: RawRequest): number {
-  return routeTimeMs(pathOf(request), { isWrite: !READS.has(request.method) });
+function timeOfRoute(request: RawRequest): RouteTime {
+  return routeTimeOf(pathOf(request), { isWrite: !READS.has(request.method) });
 }
 
 function pathOf({ target }: RawRequest): string {

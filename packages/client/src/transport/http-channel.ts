@@ -27,7 +27,7 @@ export interface TryLimits {
 interface OpenLimits {
   readonly silenceMs: number | undefined;
   /** Extends `silenceMs` while the node is alive. */
-  readonly patience?: Omit<Patience, "limitMs"> | undefined;
+  readonly patience?: Patience | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -128,7 +128,7 @@ export class HttpChannel {
   #afterSilence({ silenceMs, patience }: OpenLimits, giveUp: () => void): Cancel | undefined {
     const { timers } = this.#parts;
     if (silenceMs === undefined) return undefined;
-    return patience ? whileAlive(timers, { ...patience, limitMs: silenceMs }, giveUp) : timers.after(silenceMs, giveUp);
+    return patience ? whileAlive(timers, patience, giveUp) : timers.after(silenceMs, giveUp);
   }
 
   async #request({ method, target, headers, body, upload }: RawRequest, signal: AbortSignal): Promise<HttpRequest> {

@@ -3,11 +3,11 @@
  * has learned. A learned member gets a token only while it serves, and shows the ID of the cluster that listed it.
  */
 
-import { asError, type Clock, type Random, type Timers } from "@strongroom/runtime";
+import { asError, type Clock, type Random, sleep, type Timers } from "@strongroom/runtime";
 import { DiscoveryError } from "../errors.ts";
 import type { JsonObject } from "../types.ts";
 import { type Failure, isUntrusted } from "./failure.ts";
-import { whileAlive } from "./patience.ts";
+import { type Patience, whileAlive } from "./patience.ts";
 import { linkedController } from "./signals.ts";
 
 /** The connection to one node, over either transport. */
@@ -23,8 +23,8 @@ export interface MemberAccess<Channel> {
   /** Returns the address of an entry of `sys/members`, unless it has none that is as safe as the given ones. */
   addressOf(member: JsonObject): string | undefined;
   open(address: string): Channel;
-  /** Makes one attempt of at most `PROBE_MS`, and returns the body of the response. */
-  read(channel: Channel, path: string, token?: string): Promise<JsonObject>;
+  /** Makes one attempt of at most `limitMs`, by default `PROBE_MS`, and returns the body of the response. */
+  read(channel: Channel, path: string, token?: string, limitMs?: number): Promise<JsonObject>;
   /** Classifies the error of `read`. */
   readFailure(thrown: Error, address: string): Failure;
   /** Returns the node's health, or undefined after a failure or once `signal` aborts. Only a transport that knocks has it. */
@@ -47,9 +47,21 @@ export interface Member<Channel> {
   /** The streams that are open or opening there. Each notices by itself if the node hangs. */
   streams: number;
   probing?: Promise<JsonObject | undefined> | undefined;
+  /** The running read of its health on a connection of its own. */
+  recheck?: { readonly channel: Channel; readonly health: Promise<JsonObject | undefined> } | undefined;
+}
+
+interface MemberParts {
+  readonly clock: Clock;
+  readonly timers: Pick<Timers, "after">;
+  readonly random: Random;
 }
 
 export const PROBE_MS = 2000;
+/** A request that creates a credential leaves its node only after the probes have failed for this long. */
+export const DOUBT_MS: number = 3 * PROBE_MS;
+/** The pause between two of those probes. */
+const REPROBE_MS = 500;
 /** In a longer time without a response, another server could have taken a member's address. */
 const PROOF_MS = 10_000;
 /** Members within this factor and margin of the nearest one count as equally near. */
@@ -69,7 +81,7 @@ export class Members<Channel extends Endpoint> {
   hasWatched = false;
   isClosed = false;
   readonly #access: MemberAccess<Channel>;
-  readonly #parts: { readonly clock: Clock; readonly random: Random };
+  readonly #parts: MemberParts;
   readonly #inOrder: boolean;
   #all: readonly Member<Channel>[] = [];
   #usable: readonly Member<Channel>[] = [];
@@ -81,7 +93,7 @@ export class Members<Channel extends Endpoint> {
   constructor(
     given: readonly Channel[],
     { access, inOrder = false }: { readonly access: MemberAccess<Channel>; readonly inOrder?: boolean | undefined },
-    parts: { readonly clock: Clock; readonly random: Random },
+    parts: MemberParts,
   ) {
     this.#access = access;
     this.#parts = parts;
@@ -144,12 +156,17 @@ export class Members<Channel extends Endpoint> {
     return member.probing;
   }
 
-  /** Returns true if the node serves. It asks twice, since the first probe may be a shared one whose time is almost over. */
-  async isServing(channel: Channel, signal: AbortSignal): Promise<boolean> {
-    const member = this.#all.find((each) => each.channel === channel);
-    if (member === undefined) return false;
-    const health = await this.probe(member);
-    return serves(health === undefined && !signal.aborted ? await this.probe(member) : health);
+  /** Returns how a request waits for a node. Only one that `creates` stays with a silent node for more than `quietMs`. */
+  patienceWith(
+    channel: Channel,
+    { quietMs, creates }: { readonly quietMs: number; readonly creates: boolean },
+  ): Patience {
+    const isAlive = async (signal: AbortSignal): Promise<boolean> => {
+      const member = this.#all.find((each) => each.channel === channel);
+      if (member === undefined) return false;
+      return creates ? this.#servesSoon(member, signal) : this.#servesNow(member, signal);
+    };
+    return { limitMs: quietMs, answerMs: creates ? DOUBT_MS : Math.min(PROBE_MS, (quietMs * 2) / 3), isAlive };
   }
 
   /** Works like `probe`, but waits as long as the node answers knocks. */
@@ -224,7 +241,39 @@ export class Members<Channel extends Endpoint> {
 
   close(): void {
     this.isClosed = true;
-    for (const { channel } of this.#all) channel.close();
+    for (const { channel, recheck } of this.#all) {
+      channel.close();
+      recheck?.channel.close();
+    }
+  }
+
+  /** Asks twice, since the first probe may be a shared one whose time is almost over. */
+  async #servesNow(member: Member<Channel>, signal: AbortSignal): Promise<boolean> {
+    const health = await this.probe(member);
+    return serves(health === undefined && !signal.aborted ? await this.probe(member) : health);
+  }
+
+  /** Asks until the node serves, or `signal` aborts. */
+  async #servesSoon(member: Member<Channel>, signal: AbortSignal): Promise<boolean> {
+    while (!signal.aborted && !this.isClosed) {
+      const health = await this.probe(member);
+      if (serves(health === undefined && !signal.aborted ? await this.#recheck(member) : health)) return true;
+      await sleep(this.#parts.timers, REPROBE_MS, signal);
+    }
+    return false;
+  }
+
+  /** Reads the health with more time than a probe has, and past the slow calls that may fill the member's connection. */
+  async #recheck(member: Member<Channel>): Promise<JsonObject | undefined> {
+    if (member.recheck === undefined) {
+      const channel = this.#access.open(member.channel.address);
+      const health = this.#health(channel, DOUBT_MS).finally(() => {
+        member.recheck = undefined;
+        channel.close();
+      });
+      member.recheck = { channel, health };
+    }
+    return member.recheck.health;
   }
 
   /** Each client gives each member a random place once, so that equally near members share the clients. */
@@ -251,11 +300,11 @@ export class Members<Channel extends Endpoint> {
     return leastMs;
   }
 
-  async #health(channel: Channel): Promise<JsonObject | undefined> {
+  async #health(channel: Channel, limitMs?: number): Promise<JsonObject | undefined> {
     if (this.isClosed) return undefined;
     const learned = this.#all.find((member) => !member.isGiven && member.channel.address === channel.address);
     try {
-      const health = await this.#access.read(channel, "sys/health");
+      const health = await this.#access.read(channel, "sys/health", undefined, limitMs);
       if (learned !== undefined) learned.isUntrusted = false;
       return health;
     } catch (thrown) {

@@ -101,6 +101,16 @@ export function scriptedMemberScenarios(world: World): void {
       expect(await answerer(client, "aws/creds/app")).toBe(other.address);
     }));
 
+  it("asks once for each credential, although those requests fill its connection", ({ expect, onTestFinished }) =>
+    world.each(async (library) => {
+      const nodes = await scriptedCluster({ first: { maxCalls: 2 }, second: { maxCalls: 2 } }, onTestFinished);
+      const addresses = Object.values(nodes).map((node) => variablesOf(node)["VAULT_ADDR"]);
+      const env = { ...variablesOf(nodes.first), VAULT_ADDR: addresses.join() };
+      const client = await world.connect(library, { env, stays: true, timeoutMs: 3000 }, onTestFinished);
+      await times(2, () => answerer(client, "slow/creds/app"));
+      expect([...nodes.first.paths, ...nodes.second.paths]).toEqual(["slow/creds/app", "slow/creds/app"]);
+    }));
+
   it("gives a slow call all of its time, and leaves a node that hangs", ({ expect, onTestFinished }) =>
     world.each(async (library) => {
       const { given, other } = await scriptedCluster({ given: {}, other: { delayMs: 100 } }, onTestFinished);

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { revocationScenarios, waitingScenarios } from "./delay-scenarios.ts";
 import { memberScenarios, scriptedMemberScenarios } from "./member-scenarios.ts";
+import { pauseScenarios } from "./pause-scenarios.ts";
 import { slowScenarios } from "./slow-scenarios.ts";
 import { changes, startWatch, times, upTo } from "./steps.ts";
 import { checkAtTheEnd, IS_FULL, together, World } from "./world.ts";
@@ -16,6 +17,7 @@ describe.concurrent("background work", () => {
   scriptedMemberScenarios(world);
 });
 describe.concurrent("slow systems", () => slowScenarios(world));
+describe("pauses", () => pauseScenarios(world));
 
 describe("a failover", () => {
   it("killed leaders lose no write and double none, and a watch sees each once and in order", async () => {

@@ -17,6 +17,8 @@ export interface ScriptedNode {
   isListed?: boolean;
   /** It answers nothing. */
   hangs?: boolean;
+  /** The calls that one connection carries at a time. */
+  maxCalls?: number;
   /** Default: it has no TLS. */
   certificate?: Issued;
   stop(): void;
@@ -24,7 +26,9 @@ export interface ScriptedNode {
   restart(certificate: Issued | undefined): Promise<void>;
 }
 
-/** Any path other than the health and the list returns the node's address. `slow` does so after two seconds. */
+const DELAYS_MS: Readonly<Record<string, number>> = { slow: 2000, "slow/creds/app": 9000 };
+
+/** Any path other than the health and the list returns the node's address, those of `DELAYS_MS` after that time. */
 export async function scriptedCluster<Name extends string>(
   settings: Record<Name, Partial<ScriptedNode>>,
   onTestFinished: TestContext["onTestFinished"],
@@ -45,13 +49,13 @@ export async function scriptedCluster<Name extends string>(
       if (metadata.get("x-vault-token")[0]) node.paths.push(path);
       if (node.hangs) return;
       const response = { status: 200, contentType: "application/json", body: utf8(JSON.stringify(bodyOf(node, path))) };
-      void sleep(path === "slow" ? 2000 : node.delayMs).then(() =>
+      void sleep(DELAYS_MS[path] ?? node.delayMs).then(() =>
         reply(null, create(LogicalService.method.execute.output, response)),
       );
     };
     node.restart = async (certificate) => {
       node.stop();
-      const server = new Server();
+      const server = new Server({ "grpc.max_concurrent_streams": node.maxCalls ?? 256 });
       server.addService(serviceDefinition(LogicalService), { execute });
       node.stop = () => server.forceShutdown();
       const port = await promisify(server.bindAsync.bind(server))(node.address, credentialsOf(certificate));

@@ -1,5 +1,7 @@
 /** The part of AWS's IAM that leased users need. Like the real one, it accepts a new key only after some time. */
 import { startApi, type TestRequest, type TestResponse } from "@strongroom/cloud/testing";
+import { policyAllowing } from "@strongroom/secrets/testing";
+import type { World } from "./world.ts";
 
 export interface SlowIam {
   /** The fields of the engine's `config/root`. */
@@ -36,4 +38,19 @@ export async function startSlowIam(acceptsAfterMs: number): Promise<SlowIam> {
   const { url, close } = await startApi(answer);
   const fields = { access_key: "ROOT", secret_key: "secret", iam_endpoint: url, sts_endpoint: url };
   return { fields, created, users, close };
+}
+
+/** Mounts the engine with a role for each client. Returns a function that finds the roles in the names of users. */
+export async function mountAws(
+  world: World,
+  mount: string,
+  roles: readonly string[],
+  iam: SlowIam,
+): Promise<(users: Iterable<string>) => string[]> {
+  await world.write(`sys/mounts/${mount}`, { type: "aws" });
+  await world.write(`${mount}/config/root`, iam.fields);
+  for (const role of roles) {
+    await world.write(`${mount}/roles/${role}`, { credential_type: "iam_user", policy_document: policyAllowing("*") });
+  }
+  return (users) => [...users].map((user) => roles.find((role) => user.includes(`-${role}-`)) ?? user).sort();
 }

@@ -4,11 +4,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { startApi } from "@strongroom/cloud/testing";
 import { HttpClient } from "@strongroom/network/http";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
-import { policyAllowing } from "@strongroom/secrets/testing";
 import { beforeAll, it, type TestContext } from "vitest";
-import { run } from "../../../long/install/command.ts";
-import { STRONGROOM } from "../../guarantees/server-process.ts";
-import { type SlowIam, startSlowIam } from "./slow-iam.ts";
+import { command, renderedByAgent } from "./programs.ts";
+import { mountAws, type SlowIam, startSlowIam } from "./slow-iam.ts";
 import type { World } from "./world.ts";
 
 const ACCEPTS_AFTER_MS = 10_000;
@@ -17,42 +15,10 @@ const TIMEOUT_MS = 10_000;
 
 /** These can run beside each other. */
 export function slowScenarios(world: World): void {
-  const command = (args: readonly string[], env: Record<string, string>) =>
-    run(process.execPath, [STRONGROOM, ...args], { env: { ...env, HOME: world.folder } });
-
-  /** Returns the `access_key` of a path, as an agent writes it. */
-  async function renderedByAgent(path: string, env: Record<string, string>): Promise<string> {
-    const destination = world.file("");
-    const config = world.file(`
-      auto_auth {
-        method "token_file" { config = { token_file_path = "${world.file(env["VAULT_TOKEN"] ?? "")}" } }
-      }
-      template {
-        contents    = ${JSON.stringify(`{{ with secret "${path}" }}{{ .Data.access_key }}{{ end }}`)}
-        destination = "${destination}"
-      }`);
-    await command(["agent", `-config=${config}`, "-exit-after-auth"], env);
-    return readFileSync(destination, "utf8");
-  }
-
-  /** Mounts the engine with a role for each client, whose name is then part of its users' names. */
-  async function mountAws(mount: string, roles: readonly string[], iam: SlowIam) {
-    await world.write(`sys/mounts/${mount}`, { type: "aws" });
-    await world.write(`${mount}/config/root`, iam.fields);
-    for (const role of roles) {
-      await world.write(`${mount}/roles/${role}`, {
-        credential_type: "iam_user",
-        policy_document: policyAllowing("*"),
-      });
-    }
-    return (users: Iterable<string>) =>
-      [...users].map((user) => roles.find((role) => user.includes(`-${role}-`)) ?? user).sort();
-  }
-
   // On a busy machine, a node that loads the SDK of AWS can look as if it hangs.
   beforeAll(async () => {
     const iam = await startSlowIam(0);
-    await mountAws("quick", ["first"], iam);
+    await mountAws(world, "quick", ["first"], iam);
     const first = { method: "GET", path: "quick/creds/first" } as const;
     await Promise.all(world.cluster.nodes.map(({ index }) => world.cluster.request(index, first)));
     await world.root.logical.delete("sys/mounts/quick");
@@ -62,7 +28,7 @@ export function slowScenarios(world: World): void {
   it("with three addresses, each client gets one key from a provider that accepts it after ten seconds", async (test) => {
     const roles = [...world.libraries.map(({ name }) => name), "agent", "run"].sort();
     const iam = await slowIam(test);
-    const rolesOf = await mountAws("cloud/slow", roles, iam);
+    const rolesOf = await mountAws(world, "cloud/slow", roles, iam);
     await world.write("sys/policies/acl/slow", { policy: 'path "cloud/slow/creds/*" { capabilities = ["read"] }' });
     const { token } = await world.root.tokens.create({ policies: ["slow"] });
     const env = { ...world.variables(), VAULT_TOKEN: token };
@@ -72,8 +38,8 @@ export function slowScenarios(world: World): void {
         const client = await world.connect(library, { env, timeoutMs: TIMEOUT_MS }, test.onTestFinished);
         return (await client.read({ path: `cloud/slow/creds/${library.name}` }))["access_key"];
       }),
-      renderedByAgent("cloud/slow/creds/agent", direct),
-      command(["run", "-on-change=restart", "cloud/slow/creds/run", "--", "env"], direct).then(
+      renderedByAgent(world, "cloud/slow/creds/agent", direct),
+      command(world, ["run", "-on-change=restart", "cloud/slow/creds/run", "--", "env"], direct).then(
         (out) => /AKIA\d+/.exec(out)?.[0],
       ),
     ]);
@@ -90,12 +56,12 @@ export function slowScenarios(world: World): void {
     });
     onTestFinished(() => server.close());
     const env = { VAULT_ADDR: server.url, VAULT_TOKEN: "any" };
-    expect(await renderedByAgent("far/away", { ...env, VAULT_CLIENT_TIMEOUT: "1m" })).toBe("read 1");
+    expect(await renderedByAgent(world, "far/away", { ...env, VAULT_CLIENT_TIMEOUT: "1m" })).toBe("read 1");
   });
 
   it("the user of a client that has left is deleted", async (test) => {
     const iam = await slowIam(test);
-    const rolesOf = await mountAws("left", ["grpc", "http"], iam);
+    const rolesOf = await mountAws(world, "left", ["grpc", "http"], iam);
     const [leave, http] = [new AbortController(), new HttpClient()];
     test.onTestFinished(() => http.close());
     const { signal } = leave;
