@@ -3,6 +3,8 @@ package strongroom
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"strings"
 )
 
 // A Code is the stable name of an error's cause. Test for one with [errors.Is]. Codes without a constant work too, as
@@ -31,6 +33,8 @@ func (c Code) Error() string { return string(c) }
 type Error struct {
 	Code      Code   // The stable name of the cause.
 	Subcode   string // Tells apart errors with one code, such as "invalid_token".
+	Operation string // What the failed request does: "read", "list", "watch", "write", "patch" or "delete".
+	Path      string // Its path as in a policy, such as "secret/data/app". That of a login if the call needed one, which has failed.
 	Message   string // The cause in words.
 	Address   string // The node of the last attempt.
 	RequestID string // The request's ID in the audit trail, if a node responded.
@@ -40,7 +44,27 @@ type Error struct {
 	rejected  bool // The node has found fault with the request or its credential.
 }
 
-func (e *Error) Error() string { return fmt.Sprintf("strongroom: %s (%s)", e.Message, string(e.Code)) }
+func (e *Error) Error() string {
+	text := e.Message
+	if e.Operation != "" {
+		text = e.Operation + " " + e.Path + ": " + text
+	}
+	return fmt.Sprintf("strongroom: %s (%s)", oneLine(text), string(e.Code))
+}
+
+// about returns a copy of the error that names a request. Calls may share the error itself.
+func (e Error) about(operation, path string) *Error {
+	e.Operation, e.Path = operation, path
+	return &e
+}
+
+var listHeading = regexp.MustCompile(`^\d+ errors? occurred:\s*\* `)
+
+// oneLine joins the lines of a text, which may be a server's list under a heading such as "1 error occurred:".
+func oneLine(text string) string {
+	text = strings.ReplaceAll(listHeading.ReplaceAllString(text, ""), "\n\t* ", "; ")
+	return strings.Join(strings.Fields(text), " ")
+}
 
 // Is reports whether the target is the error's [Code].
 func (e *Error) Is(target error) bool { return target == e.Code }
@@ -74,7 +98,7 @@ func (e *Error) failsOver() bool {
 // refusal returns the error that a node has sent.
 func refusal(code, subcode, message, requestID string) *Error {
 	inDoubt := recoveryOf(Code(code)) == uncertain
-	return &Error{Code: Code(code), Subcode: subcode, Message: message, RequestID: requestID, uncertain: inDoubt}
+	return &Error{Code: Code(code), Subcode: subcode, Message: oneLine(message), RequestID: requestID, uncertain: inDoubt}
 }
 
 func invalid(format string, args ...any) *Error {

@@ -192,7 +192,7 @@ func verdict(ctx context.Context, call *call, last, doubt *Error) *Error {
 	case result.failsOver() && recoveryOf(result.Code) != elsewhere:
 		result.Code = ErrNotCommitted
 	}
-	return &result
+	return result.about(call.route.operation, call.route.pathOf(call.request))
 }
 
 // settles reports whether a refusal also decides the earlier attempts. One that had taken effect would have been

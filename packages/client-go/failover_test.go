@@ -107,3 +107,11 @@ func TestPrintingReadsNoSharedState(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestErrorNamesItsRequestInOneLine(t *testing.T) {
+	refused := refusal("invalid_request", "", "2 errors occurred:\n\t* no name\n\t* no\nkey\n\n", "")
+	want := "strongroom: write a b: no name; no key (invalid_request)"
+	if got := refused.about("write", "a\nb").Error(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

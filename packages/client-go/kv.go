@@ -98,7 +98,7 @@ func (kv *KV) GetVersion(ctx context.Context, path string, version uint64) (Secr
 	if err != nil {
 		return Secret{}, err
 	}
-	return secretOf(path, response)
+	return kv.secretOf(path, response)
 }
 
 // GetMany reads up to 1,000 secrets from the cluster, as they were at one moment. Each of them fails alone.
@@ -110,8 +110,8 @@ func (kv *KV) GetMany(ctx context.Context, paths ...string) ([]Result, error) {
 	var results []Result
 	for _, r := range response.GetResults() {
 		result := Result{Path: r.Path}
-		if result.Secret, result.Err = secretOf(r.Path, r.Secret); r.Error != nil {
-			result.Err = refusal(r.Error.Code, "", r.Error.Message, "")
+		if result.Secret, result.Err = kv.secretOf(r.Path, r.Secret); r.Error != nil {
+			result.Err = refusal(r.Error.Code, "", r.Error.Message, "").about("read", kv.mount+"/data/"+r.Path)
 		}
 		kv.report(r.Path, result.Secret, result.Err)
 		results = append(results, result)
@@ -188,9 +188,9 @@ func (kv *KV) report(path string, secret Secret, err error) {
 	}
 }
 
-func secretOf(path string, response *pb.GetResponse) (Secret, error) {
+func (kv *KV) secretOf(path string, response *pb.GetResponse) (Secret, error) {
 	if response.GetData() == nil {
-		return Secret{}, &Error{Code: ErrNotFound, Message: path + " does not exist, or is deleted"}
+		return Secret{}, Error{Code: ErrNotFound, Message: "the secret does not exist, or is deleted"}.about("read", kv.mount+"/data/"+path)
 	}
 	return Secret{Data: dataOf(response.Data), Version: versionOf(response.Version)}, nil
 }

@@ -87,7 +87,7 @@ func (w *leaseWatch) stream(ctx context.Context) Code {
 		w.each(func(_ string, lease *heldLease) { lease.checked = false })
 		return pb.NewLogicalServiceClient(conn).Download(ctx, &pb.DownloadRequest{Path: "sys/leases/watch"})
 	}
-	s := stream[pb.DownloadResponse]{w.c, "leases", open, func(e *Error) { failure = e }}
+	s := stream[pb.DownloadResponse]{w.c, "sys/leases/watch", open, func(e *Error) { failure = e }}
 	s.run(ctx, func(response *pb.DownloadResponse) bool {
 		lines := bytes.Split(append(rest, response.Chunk...), []byte("\n"))
 		for _, line := range lines[:len(lines)-1] {

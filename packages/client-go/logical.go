@@ -92,7 +92,7 @@ func execute(ctx context.Context, via invoker, operation pb.Operation, path stri
 		return Response{}, err
 	}
 	if reply.Status == 404 {
-		return Response{}, &Error{Code: ErrNotFound, Message: path + " has no data"}
+		return Response{}, Error{Code: ErrNotFound, Message: "the path has no data"}.about(routeOf("", r.ExecuteRequest).operation, path)
 	}
 	response := Response{Body: sensitive(string(reply.Body)), Status: int(reply.Status)}
 	var envelope struct {

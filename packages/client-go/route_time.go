@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"strongroom/internal/pb"
 )
 
@@ -39,6 +41,20 @@ func routeOf(method string, request any) route {
 		}
 	}
 	return found
+}
+
+var fieldInPath = regexp.MustCompile(`/?\{\w+\}`)
+
+// pathOf returns the path with the fields of a request. An empty field takes its slash along.
+func (r route) pathOf(request proto.Message) string {
+	message := request.ProtoReflect()
+	return fieldInPath.ReplaceAllStringFunc(r.path, func(found string) string {
+		slash, name, _ := strings.Cut(strings.TrimSuffix(found, "}"), "{")
+		if value := message.Get(message.Descriptor().Fields().ByTextName(name)).String(); value != "" {
+			return slash + value
+		}
+		return ""
+	})
 }
 
 // shorterTimeout is the key of a duration in a context, which shortens the client's timeout. Unlike a deadline, it is

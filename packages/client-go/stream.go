@@ -15,7 +15,7 @@ const silenceLimit = 20 * time.Second
 // A stream continues on another node, or with another token.
 type stream[T any] struct {
 	c            *Client
-	subject      string // Names the stream in the log.
+	path         string // Names the stream in errors.
 	open         func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)
 	onDisconnect func(*Error)
 }
@@ -37,6 +37,7 @@ func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 		if failure == nil {
 			return nil
 		}
+		failure = failure.about("watch", s.path)
 		s.onDisconnect(failure)
 		if failure.Address = n.address; failure.failsOver() && ctx.Err() == nil {
 			// A whole fleet loses its open streams at once, and the other nodes have enough to do with those.
@@ -54,7 +55,7 @@ func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 		case err != errNewToken && !isRetryable(err):
 			return err
 		case (failures >= 2*len(*c.members.usable.Load()) || failure.Subcode == untrusted) && logged.isNew(err):
-			c.log.Warn("strongroom: a watch has no connection, and keeps trying", "of", s.subject, "error", err)
+			c.log.Warn("strongroom: a watch has no connection, and keeps trying", "error", err)
 		}
 		sleep(ctx, backoff(failures, 2*time.Second))
 	}

@@ -77,7 +77,8 @@ func (w watch) run(ctx context.Context, yield func(Event) bool) error {
 	open := func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[pb.WatchResponse], error) {
 		return pb.NewWatchServiceClient(conn).Watch(ctx, request())
 	}
-	return stream[pb.WatchResponse]{w.c, w.mount, open, w.onDisconnect}.run(ctx, func(response *pb.WatchResponse) bool {
+	watched := methodRoute(pb.WatchService_Watch_FullMethodName).pathOf(request())
+	return stream[pb.WatchResponse]{w.c, watched, open, w.onDisconnect}.run(ctx, func(response *pb.WatchResponse) bool {
 		w.after = response.Revision
 		event := eventOf(response)
 		if path := w.mount + "/data/" + event.Path; w.values && event.Type == EventDelete {

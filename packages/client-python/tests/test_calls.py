@@ -87,7 +87,7 @@ def test_each_thread_gets_the_result_of_its_own_call(node):
     def missing(path):
         with pytest.raises(strongroom.NotFoundError) as caught:
             client.kv().get(path)
-        return str(caught.value).split()[0]
+        return caught.value.path.removeprefix("secret/data/")
 
     with strongroom.Client() as client, concurrent.futures.ThreadPoolExecutor(16) as threads:
         paths = [f"path-{index}" for index in range(100)]

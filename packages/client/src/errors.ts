@@ -16,6 +16,10 @@ export class ClientOptionsError extends StrongroomError {
 
 /** The facts from which a `CallError` is constructed. */
 export interface CallFailure {
+  /** What the request does, such as `read`. */
+  readonly operation?: string | undefined;
+  /** The request's path in the HTTP API. */
+  readonly path?: string | undefined;
   /** The stable name of the error's cause. */
   readonly code: string;
   /** Tells apart errors with one code, such as `invalid_token` for `permission_denied`. */
@@ -41,6 +45,12 @@ const SAFE: ReadonlySet<Recovery | undefined> = new Set<Recovery>(["now", "elsew
 
 /** Thrown for a failed call. Errors without a more specific class are refusals whose reason is in `code`. */
 export class CallError extends StrongroomError {
+  /** What the failed request does: `read`, `list`, `watch`, `write`, `patch` or `delete`. */
+  readonly operation: string | undefined;
+  /** Its path as in a policy, such as `secret/data/app`. That of a login if the call needed one, which has failed. */
+  readonly path: string | undefined;
+  /** The message without the operation and the path. */
+  readonly reason: string;
   /** The stable name of the error's cause. */
   readonly code: CallErrorCode;
   /** Tells apart errors with one code, such as `invalid_token` for `permission_denied`. */
@@ -58,8 +68,12 @@ export class CallError extends StrongroomError {
   /** True if the same call may succeed later, and repeating it cannot apply a write twice. */
   readonly retryable: boolean;
 
-  constructor(message: string, failure: CallFailure) {
-    super(message, { cause: failure.cause });
+  constructor(reason: string, failure: CallFailure) {
+    const { operation, path, cause } = failure;
+    super(path === undefined ? reason : `${operation} ${path}: ${reason}`.replaceAll(/\s+/g, " ").trim(), { cause });
+    this.operation = operation;
+    this.path = path;
+    this.reason = reason;
     this.code = failure.code as CallErrorCode;
     this.subcode = failure.subcode;
     this.retryAfterMs = failure.retryAfterMs;

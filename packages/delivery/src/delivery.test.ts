@@ -351,7 +351,10 @@ describe("a KV secret", () => {
     const { cluster, follow } = start();
     const { subscription } = follow((reader) => reader.secret("gone/app"));
     await cluster.pass(1);
-    expect(subscription.status).toMatchObject({ state: "failing", error: { message: "no handler for route" } });
+    expect(subscription.status).toMatchObject({
+      state: "failing",
+      error: { message: "read gone/app: no handler for route" },
+    });
   });
 });
 

@@ -94,8 +94,7 @@ describe("render", () => {
       ! Cannot render: the template, line 1, column 33: the map has no key "pin".
       exit 1
       $ render -
-      ! The request for secret/db failed: 1 error occurred:
-      ! 	* permission denied
+      ! The request for secret/db failed: read secret/data/db: permission denied
       exit 2"
     `);
   });
@@ -165,7 +164,7 @@ describe("run", () => {
       ! leased/creds/app has a lease, which ends with the command, so -cache cannot keep it.
       exit 1
       $ run -method=approle -login=role_id=web -login=secret_id=wrong secret/db -- true
-      ! Cannot log in: invalid role or secret ID
+      ! Cannot log in: write auth/approle/login: invalid role or secret ID
       exit 2"
     `);
     expect([site.outside.asked.length, site.outside.live.size]).toEqual([1, 0]);

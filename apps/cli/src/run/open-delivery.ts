@@ -63,6 +63,15 @@ export async function commandError(
   return Object.assign(api.failure({ method, path }, { ...response, json: parseBody(text) }), { cause: error });
 }
 
+/** Returns the text of a `commandError` for a failure in the background: one line, which names the request. */
+export function backgroundText(error: Error): string {
+  const { cause } = error;
+  if (!(cause instanceof CallError) || cause.path === undefined) return error.message;
+  if (error instanceof RemoteError && error.refusal !== undefined) return cause.message;
+  const request = cause.cause instanceof NetworkError ? `${cause.operation} ${cause.path}: ` : "";
+  return request + error.message.replaceAll("\n", " ");
+}
+
 /** Like `commandError`, for the error of a login. */
 export async function commandErrorOfLogin(thrown: Error, connection: Connection): Promise<Error> {
   const error = await commandError(thrown, connection);

@@ -28,12 +28,13 @@ async function open() {
   });
   const put = (data: object, name = "app") => node.call("update", `secret/data/${name}`, { body: { data } });
   await put({ password: "first" });
-  const { token } = authOf(await node.call("update", "auth/token/create", { body: {} }));
+  const { token: rootChild } = authOf(await node.call("update", "auth/token/create", { body: {} }));
   const warnings: string[] = [];
   const feedOf = ({
     at = address,
     path = "secret/app",
     follows = false,
+    token = rootChild,
     cache = undefined as CacheFile | undefined,
     rollout = undefined as object | undefined,
   }) => {
@@ -70,6 +71,22 @@ describe("SecretFeed", () => {
       .poll(() => warnings)
       .toEqual(["The command keeps its values of secret/app. No data found at secret/app"]);
     expect([[...passed], feed.hasDelivered, feed.validForMs]).toEqual([["second"], true, Number.POSITIVE_INFINITY]);
+  });
+
+  it("names the request that fails in the background, in one line", async () => {
+    const { node, warnings, feedOf } = await open();
+    const allow = (path: string) =>
+      node.call("update", "sys/policies/acl/app", { body: { policy: `path "${path}" { capabilities = ["read"] }` } });
+    await allow("secret/data/*");
+    const { token } = authOf(await node.call("update", "auth/token/create", { body: { policies: ["app"] } }));
+    const feed = feedOf({ follows: true, token });
+    feed.onChange = async () => {};
+    await feed.start();
+    await allow("secret/data/other");
+    await expect
+      .poll(() => warnings)
+      .toContain("The command keeps its values of secret/app. read secret/data/app: permission denied");
+    expect(warnings.filter((text) => text.includes("\n"))).toEqual([]);
   });
 
   it("starts from the cache in an outage, and removes the cache once the secret is gone", async () => {

@@ -22,7 +22,7 @@ import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { isTemporary, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import type { CacheFile } from "./cache-file.ts";
-import { cannotLogIn, commandError, commandErrorOfLogin, openDelivery } from "./open-delivery.ts";
+import { backgroundText, cannotLogIn, commandError, commandErrorOfLogin, openDelivery } from "./open-delivery.ts";
 import { isRefusal, readSource } from "./source-reader.ts";
 import { type Renewal, renewValues, type Values } from "./source-values.ts";
 import type { Source, SourceOptions, Variables } from "./sources.ts";
@@ -261,7 +261,7 @@ export class SecretFeed {
   async #report(thrown: Error): Promise<void> {
     if (!this.#needsCluster || this.#leavesNoToken(thrown)) return;
     const word = this.#isOfLogin(thrown) ? commandErrorOfLogin : commandError;
-    this.#options.warn((await word(thrown, this.#options.connection)).message);
+    this.#options.warn(backgroundText(await word(thrown, this.#options.connection)));
   }
 
   async #loginFailed(thrown: Error): Promise<void> {
@@ -291,7 +291,7 @@ export class SecretFeed {
 
   #warnOnce(error: Error, introduction = "", sourceKey?: string): void {
     const cause = introduction + causeOf(error);
-    if (!this.#warned.has(cause)) this.#options.warn(introduction + error.message);
+    if (!this.#warned.has(cause)) this.#options.warn(introduction + backgroundText(error));
     this.#warned.set(cause, sourceKey);
   }
 

@@ -1,4 +1,5 @@
 /** Bounds on the work that one tenant's object may cause, and the naming of the field that failed. */
+import { CallError } from "@strongroom/delivery";
 import { asError, Budget, type BudgetLimits } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 
@@ -8,9 +9,9 @@ export function newBudget(): Budget {
   return new Budget(LIMITS, (reason) => new SetupError(reason));
 }
 
-/** Returns the message without the list in which the server puts a single error. */
+/** Returns the message without the request, which the object's own fields name. */
 export function messageOf(error: unknown): string {
-  return asError(error).message.replace("1 error occurred:\n\t* ", "").trim();
+  return error instanceof CallError ? error.reason : asError(error).message;
 }
 
 /** Returns the error with the field that caused it, such as `spec.data[0]`, before its message. */

@@ -1,7 +1,7 @@
 import { CallError } from "@strongroom/delivery";
 
-/** Returns the error with `subject`, such as a path, before its message. */
+/** Returns the error with `subject`, such as a path, in place of its request. */
 export function callErrorAbout(subject: string, cause: CallError): CallError {
-  const { code, address, grpcStatus, message } = cause;
-  return new CallError(`${subject}: ${message}`, { code, address, grpcStatus, cause });
+  const { code, address, grpcStatus, reason } = cause;
+  return new CallError(`${subject}: ${reason}`, { code, address, grpcStatus, cause });
 }

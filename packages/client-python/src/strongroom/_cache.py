@@ -5,7 +5,7 @@ import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 
-from ._errors import NotFoundError, StrongroomError
+from ._errors import NotFoundError, StrongroomError, missing
 from ._session import Session, timeout
 from ._settings import Cache
 from ._types import Event, Secret
@@ -24,9 +24,9 @@ class _Entry:
     read_at: float = -math.inf
     epoch: int = -1
 
-    def copy(self, path: str, *, stale: bool = False) -> Secret:
+    def copy(self, mount: str, path: str, *, stale: bool = False) -> Secret:
         if (secret := self.secret) is None:
-            raise NotFoundError(f"{path} does not exist, or is deleted")
+            raise missing(mount, path)
         return Secret(secret.json, secret.version, stale)
 
 
@@ -48,7 +48,7 @@ class SecretCache:
         entry = self._entries.get(path)
         if entry is None or entry.epoch != self._epoch or not self._connected:
             return None
-        return entry.copy(path) if time.monotonic() - entry.read_at < self._limits.max_age else None
+        return entry.copy(self._mount, path) if time.monotonic() - entry.read_at < self._limits.max_age else None
 
     async def load(self, path: str) -> Secret:
         self._session.check_loop()
@@ -68,7 +68,7 @@ class SecretCache:
                     raise
                 self._outage_until = time.monotonic() + _OUTAGE_PAUSE
             if self._is_usable(path, entry):
-                return entry.copy(path, stale=True)
+                return entry.copy(self._mount, path, stale=True)
         return await self._refresh(path, entry)
 
     def written(self, path: str, *, succeeded: bool) -> None:
@@ -90,7 +90,7 @@ class SecretCache:
         if fresh.read_at > entry.read_at:
             # The secret comes first, because other threads take it if the epoch and the time are current.
             entry.secret, entry.epoch, entry.read_at = fresh.secret, fresh.epoch, fresh.read_at
-        return fresh.copy(path)
+        return fresh.copy(self._mount, path)
 
     def _is_usable(self, path: str, entry: _Entry) -> bool:
         return self._entries.get(path) is entry and time.monotonic() - entry.read_at < self._limits.max_stale

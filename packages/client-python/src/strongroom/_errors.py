@@ -1,5 +1,8 @@
 """The errors of the library. Their classes group the stable codes by the reaction that they need."""
 
+import re
+from typing import Self
+
 from ._declared import RECOVERIES
 
 FORKED = "this client belongs to the parent process: create a new one after the fork"
@@ -11,6 +14,10 @@ class StrongroomError(Exception):
     code = "refused"
     #: Tells apart errors with one code, such as "invalid_token".
     subcode = ""
+    #: What the failed request does: "read", "list", "watch", "write", "patch" or "delete".
+    operation = ""
+    #: Its path as in a policy, such as "secret/data/app". That of a login if the call needed one, which has failed.
+    path = ""
     #: The node of the last attempt.
     address = ""
     #: The request's ID in the audit trail, if a node responded.
@@ -21,6 +28,18 @@ class StrongroomError(Exception):
     _rejected = False
     #: Whether the client has left a node that gave no sign of life.
     _silent = False
+
+    def __str__(self) -> str:
+        return _one_line(f"{self.operation} {self.path}: {self.reason}") if self.operation else self.reason
+
+    @property
+    def reason(self) -> str:
+        """The message without the operation and the path."""
+        return super().__str__()
+
+    def _about(self, operation: str, path: str) -> Self:
+        self.operation, self.path = operation, path
+        return self
 
     @property
     def retryable(self) -> bool:
@@ -100,10 +119,19 @@ _CLASSES: dict[str, type[StrongroomError]] = {
 
 def refusal(code: str, message: str, subcode: str = "", request_id: str = "") -> StrongroomError:
     """Returns the error that a node has sent."""
-    error = _CLASSES.get(code, StrongroomError)(message)
+    error = _CLASSES.get(code, StrongroomError)(_one_line(message))
     error.code, error.subcode, error.request_id = code, subcode, request_id
     error._uncertain = error._recovery == "uncertain"
     return error
+
+
+def missing(mount: str, path: str) -> NotFoundError:
+    return NotFoundError("the secret does not exist, or is deleted")._about("read", f"{mount}/data/{path}")
+
+
+def _one_line(text: str) -> str:
+    """Joins the lines of a text, which may be a server's list under a heading such as "1 error occurred:"."""
+    return " ".join(re.sub(r"^\d+ errors? occurred:\s*\* ", "", text).replace("\n\t* ", "; ").split())
 
 
 def no_response(address: str, reason: str, *, sent: bool, untrusted: bool = False) -> UnavailableError:

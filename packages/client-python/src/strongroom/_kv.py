@@ -5,7 +5,7 @@ import contextlib
 from collections.abc import AsyncGenerator, Iterable, Iterator, Mapping
 
 from ._cache import SecretCache
-from ._errors import NotFoundError, OptionsError, StrongroomError, refusal
+from ._errors import NotFoundError, OptionsError, StrongroomError, missing, refusal
 from ._reporter import Reporter
 from ._session import Session, idempotency_key
 from ._types import Body, Event, Metadata, Secret, Version, encode
@@ -46,10 +46,11 @@ class KV:
         if request.paths:
             for each in (await self._session.call("KvService/GetMany", request, kv_pb2.GetManyResponse)).results:
                 if each.HasField("error"):
-                    results[each.path] = refusal(each.error.code, each.error.message)
+                    error = refusal(each.error.code, each.error.message)
+                    results[each.path] = error._about("read", f"{self._mount}/data/{each.path}")
                 else:
                     self._report(each.path, secret := _secret(each.secret))
-                    results[each.path] = _missing(each.path) if secret is None else secret
+                    results[each.path] = missing(self._mount, each.path) if secret is None else secret
         return results
 
     async def put(self, path: str, data: Body, *, cas: int | None = None) -> Version:
@@ -114,7 +115,7 @@ class KV:
     async def _read(self, path: str, version: int = 0) -> Secret:
         request = kv_pb2.GetRequest(mount=self._mount, path=path, version=version)
         if (secret := _secret(await self._session.call("KvService/Get", request, kv_pb2.GetResponse))) is None:
-            raise _missing(path)
+            raise missing(self._mount, path)
         return secret
 
     def _report(self, path: str, secret: Secret | None) -> None:
@@ -140,7 +141,3 @@ class KV:
 
 def _secret(response: kv_pb2.GetResponse) -> Secret | None:
     return Secret(response.data, Version._of(response.version)) if response.HasField("data") else None
-
-
-def _missing(path: str) -> NotFoundError:
-    return NotFoundError(f"{path} does not exist, or is deleted")

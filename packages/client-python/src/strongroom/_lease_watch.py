@@ -84,7 +84,7 @@ class LeaseWatch:
 
         request = pb.DownloadRequest(path="sys/leases/watch")
         with contextlib.suppress(StrongroomError):
-            async for message in resume(self._session, "LogicalService/Download", request, "leases", on_disconnect):
+            async for message in resume(self._session, "LogicalService/Download", request, on_disconnect):
                 failure = StrongroomError()
                 *lines, rest = (rest + pb.DownloadResponse.FromString(message).chunk).split(b"\n")
                 for notice in map(json.loads, lines):

@@ -20,6 +20,15 @@ class Route(NamedTuple):
     #: Whether a second request would create a second credential there.
     creates: bool = False
 
+    def path_of(self, request: Message) -> str:
+        """Returns the path with the fields of a request. An empty field takes its slash along."""
+
+        def filled(found: re.Match[str]) -> str:
+            value: str = getattr(request, found[2])
+            return value and found[1] + value
+
+        return re.sub(r"(/?)\{(\w+)\}", filled, self.path)
+
 
 _METHODS = {method: Route(*fields) for method, fields in METHODS.items()}
 

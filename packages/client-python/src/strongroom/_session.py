@@ -161,7 +161,7 @@ class Session:
             request.request_id = idempotency_key()
         reply = await self.call("LogicalService/Execute", request, logical_pb2.ExecuteResponse, token=token)
         if reply.status == 404:
-            raise NotFoundError(f"{path} has no data")
+            raise NotFoundError("the path has no data")._about(route_of("", request).operation, path)
         return Response._of(reply.status, reply.content_type, reply.body)
 
     async def _fail_over(
@@ -219,7 +219,8 @@ class Session:
             if (left := deadline - time.monotonic()) <= 0 or self.closed:
                 break
         assert last is not None
-        raise _verdict(request, OptionsError("the client is closed") if self.closed else last, doubt)
+        verdict = _verdict(request, OptionsError("the client is closed") if self.closed else last, doubt)
+        raise verdict._about(route.operation, route.path_of(request))
 
     async def _proven(self, first: Member, seconds: float) -> Member:
         try:
@@ -294,7 +295,7 @@ class Session:
         try:
             return await self.execute(logical_pb2.OPERATION_WRITE, path, body=encode(body), token=token)
         except (NotCommittedError, OutcomeUnknownError) as error:  # A lost response only leaves an unused token.
-            failure = UnavailableError(str(error.__cause__ or error))
+            failure = UnavailableError(str(error.__cause__ or error.reason))._about(error.operation, error.path)
             failure.subcode = error.subcode
             raise failure from error
 

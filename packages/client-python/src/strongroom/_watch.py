@@ -9,6 +9,7 @@ from google.protobuf.message import Message
 
 from ._errors import StrongroomError, without_frames
 from ._keeper import Causes, backoff
+from ._routes import route_of
 from ._session import Session
 from ._types import Data, Event
 from .v1 import watch_pb2
@@ -17,10 +18,11 @@ _TYPES: dict[int, Literal["put", "delete"]] = {watch_pb2.CHANGE_KIND_PUT: "put",
 
 
 async def resume(
-    session: Session, method: str, request: Message, subject: str, on_disconnect: Callable[[StrongroomError], None]
+    session: Session, method: str, request: Message, on_disconnect: Callable[[StrongroomError], None]
 ) -> AsyncGenerator[bytes]:
     """Yields the messages of one connection after another. Each sends the request as it is then."""
     failures, expired, causes = 0, None, Causes()
+    method = f"strongroom.v1.{method}"
     while True:
         session.check_loop()
         node = held = None
@@ -29,7 +31,7 @@ async def resume(
             held = await session.token.replace(expired)
             node = await session.members.pick_patiently()
             headers = session.headers(held.value.text)
-            stream = node.stream(f"strongroom.v1.{method}", request.SerializeToString(), headers, node.is_alive)
+            stream = node.stream(method, request.SerializeToString(), headers, node.is_alive)
             with node.streaming():
                 async with contextlib.aclosing(stream):
                     async for message in stream:
@@ -37,6 +39,8 @@ async def resume(
                         causes.clear()
                         yield message
         except StrongroomError as error:
+            if node is not None:
+                error._about("watch", route_of(method, request).path_of(request))
             on_disconnect(without_frames(error))
             if held is not None and session.needs_login(error, held):
                 expired = held
@@ -46,7 +50,7 @@ async def resume(
                 # A whole fleet loses its open streams at once, and the other nodes have enough to do with those.
                 session.members.leave(node, quietly=was_open)
             if (failures := failures + 1) >= 2 * len(session.members.usable) or error.subcode == "untrusted":
-                causes.warn(f"a watch of {subject} has no connection, and keeps trying", error)
+                causes.warn("a watch has no connection, and keeps trying", error)
         session.check_usable()
         await asyncio.sleep(backoff(failures, 2))
 
@@ -55,7 +59,7 @@ async def watch(
     session: Session, request: watch_pb2.WatchRequest, on_disconnect: Callable[[], None] = lambda: None
 ) -> AsyncGenerator[Event]:
     """Continues after the last revision that it has delivered."""
-    messages = resume(session, "WatchService/Watch", request, request.mount, lambda _: on_disconnect())
+    messages = resume(session, "WatchService/Watch", request, lambda _: on_disconnect())
     async with contextlib.aclosing(messages):
         async for message in messages:
             response = watch_pb2.WatchResponse.FromString(message)

@@ -24,11 +24,13 @@ export function secretFrom<Data>({ data, version }: proto.GetResponse): Secret<D
   };
 }
 
-export function resultFrom<Data>({ path, secret, error }: proto.GetResult): SecretResult<Data> {
+export function resultFrom<Data>(mount: string, { path, secret, error }: proto.GetResult): SecretResult<Data> {
+  const subject = { operation: "read", path: `${mount}/data/${path}` };
   return {
     path,
     secret: secret && secretFrom<Data>(secret),
-    error: error && refusal(error.message, { code: error.code, address: "", grpcStatus: error.status }).error,
+    error:
+      error && refusal(error.message, { ...subject, code: error.code, address: "", grpcStatus: error.status }).error,
   };
 }
 

@@ -1,6 +1,7 @@
 import { KvService } from "@strongroom/proto";
 import type { Session } from "../session/session.ts";
 import { ifFound } from "../transport/failure.ts";
+import { about } from "../transport/subject.ts";
 import type {
   CacheOptions,
   CallOptions,
@@ -55,7 +56,13 @@ export class Kv {
    */
   async get<Data = JsonObject>(path: string, options: GetOptions = {}): Promise<Secret<Data> | undefined> {
     const cache = options.cache === false || options.version !== undefined ? undefined : this.#cache;
-    const secret = await (cache?.get(path, options) ?? this.#read(path, options));
+    let secret: Secret | undefined;
+    try {
+      secret = await (cache?.get(path, options) ?? this.#read(path, options));
+    } catch (error) {
+      // A wait for the cache's own read can end before that read does.
+      throw about({ operation: "read", path: `${this.#mount}/data/${path}` }, error);
+    }
     // A look at one version says nothing about the version in use. As in the API, 0 stands for the newest.
     if (!options.version) this.#consumer?.usesSecret(`${this.#mount}/data/${path}`, secret);
     return secret as Secret<Data> | undefined;
@@ -78,7 +85,7 @@ export class Kv {
     if (paths.length === 0) return [];
     const request = { mount: this.#mount, paths: [...paths] };
     const { results } = await this.#session.call(KvService.method.getMany, request, options);
-    const read = results.map(resultFrom<Data>);
+    const read = results.map((result) => resultFrom<Data>(this.#mount, result));
     for (const { path, secret, error } of read) {
       if (error === undefined) this.#consumer?.usesSecret(`${this.#mount}/data/${path}`, secret);
     }

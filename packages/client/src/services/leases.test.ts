@@ -10,7 +10,12 @@ import { Leases } from "./leases.ts";
 import type { Logical } from "./logical.ts";
 
 const UNKNOWN = new CallError("invalid lease", { code: "invalid_request", address: "", grpcStatus: 3 });
-const ENDED = new PermissionDeniedError("permission denied", { code: "permission_denied", address: "", grpcStatus: 7 });
+const ENDED = new PermissionDeniedError("permission denied", {
+  code: "permission_denied",
+  subcode: "invalid_token",
+  address: "",
+  grpcStatus: 7,
+});
 
 function world(token = "hvs.a") {
   const { context, pass } = virtualContext();

@@ -1,5 +1,6 @@
 /** Tells a new cause of failure from one that retries repeat, or that several tasks meet at once. */
 import { CallError } from "../errors.ts";
+import { isInvalidToken } from "../transport/failure.ts";
 
 /** Bounds the memory of a task whose every error has another text. */
 const CAUSES_MAX = 16;
@@ -25,8 +26,8 @@ export class Causes {
   }
 }
 
-/** The text of an outage differs by the node, and by the moment at which its connection broke. */
+/** The text of an outage differs by the node, and by the moment at which its connection broke. An ended token fails every path. */
 function causeOf(error: Error): string {
   if (!(error instanceof CallError)) return error.message;
-  return JSON.stringify([error.code, error.subcode, error.retryable ? "" : error.message]);
+  return JSON.stringify([error.code, error.subcode, error.retryable || isInvalidToken(error) ? "" : error.message]);
 }

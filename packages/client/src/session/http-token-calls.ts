@@ -14,8 +14,9 @@ export function httpTokenCalls(caller: HttpCaller, namespace: string | undefined
     async post(request, options) {
       // The other requests look up and open a wrapping token, and create nothing.
       const isLogin = !request.path.startsWith("sys/");
-      if (isLogin) await caller.findResponsiveNode(options);
-      return (await caller.call({ ...request, method: "POST", namespace, hasKey: isLogin }, options)).body;
+      const sent = { ...request, method: "POST", namespace, hasKey: isLogin } as const;
+      if (isLogin) await caller.findResponsiveNode(sent, options);
+      return (await caller.call(sent, options)).body;
     },
     async lookUp(token, options) {
       try {

@@ -2,6 +2,7 @@
 import { Metadata } from "@grpc/grpc-js";
 import {
   type DescMessage,
+  type DescMethod,
   LogicalService,
   type MessageInitShape,
   type MessageShape,
@@ -21,6 +22,7 @@ import { type MemberAccess, Members, PROBE_MS, serves } from "./members.ts";
 import { NODE_PATH } from "./node-paths.ts";
 import { LONGEST_WAIT_MS } from "./patience.ts";
 import { QUICK_ROUTE, type RouteTime, routeTimeOf } from "./route-time.ts";
+import { about, filled, type Subject } from "./subject.ts";
 
 interface CallerOptions extends Pick<FailoverOptions<Channel>, "deadlineMs" | "retry"> {
   readonly addresses: readonly TargetAddress[];
@@ -86,11 +88,15 @@ export class Caller {
     const batchable = kind.token !== undefined && kind.nodeLocal !== true && route.ms === 0;
     const metadata = batchable ? this.#sharedMetadata(kind) : this.#metadata(kind);
     const staysWithGiven = kind.nodeLocal === true || (executed !== undefined && NODE_PATH.test(executed.path));
-    return this.#failover.call(
-      (channel, timeoutMs, signal) => channel.unary(method, request, { metadata, batchable, timeoutMs, signal }),
-      staysWithGiven || route.ms > 0 ? { ...kind, staysWithGiven, route } : kind,
-      options,
-    );
+    try {
+      return await this.#failover.call(
+        (channel, timeoutMs, signal) => channel.unary(method, request, { metadata, batchable, timeoutMs, signal }),
+        staysWithGiven || route.ms > 0 ? { ...kind, staysWithGiven, route } : kind,
+        options,
+      );
+    } catch (error) {
+      throw about(subjectOf(method, request), error);
+    }
   }
 
   /** Streams from one node. Throws a `CallError`; after a temporary one, the next call goes to another node. */
@@ -106,7 +112,7 @@ export class Caller {
         (await channel.knock(signal)) || (!limits.inBackground && serves(await this.#awaitHealth(channel, signal)));
       return channel.stream(method, request, { ...limits, metadata: this.#metadata({ token }), timers, isAlive });
     };
-    return this.#failover.stream(open, limits, timers);
+    return this.#failover.stream(open, { ...limits, subject: subjectOf(method, request) }, timers);
   }
 
   /** Running calls fail. Idempotent. */
@@ -158,6 +164,16 @@ export class Caller {
     if (!nodeLocal) for (const [name, value] of Object.entries(this.#consumerHeader)) metadata.set(name, value);
     return metadata;
   }
+}
+
+function subjectOf(method: DescMethod, request: object): Subject {
+  if (method === LogicalService.method.execute) {
+    const { operation, path } = request as Executed;
+    const [name = "call"] = Object.entries(Operation).find(([, value]) => value === operation) ?? [];
+    return { operation: name.toLowerCase(), path };
+  }
+  const { operation = "call", path = methodName(method) } = METHODS.get(methodName(method)) ?? {};
+  return { operation, path: filled(path, request) };
 }
 
 function executedTime({ operation, path }: Executed): RouteTime {

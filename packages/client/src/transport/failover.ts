@@ -13,6 +13,7 @@ import type { Endpoint, Member, Members } from "./members.ts";
 import { whileAlive } from "./patience.ts";
 import { QUICK_ROUTE, type RouteTime } from "./route-time.ts";
 import { linkedController, TIMER_MS_MAX, throwIfAborted } from "./signals.ts";
+import { about, type Subject } from "./subject.ts";
 
 export interface FailoverOptions<Channel extends Endpoint> {
   readonly members: Members<Channel>;
@@ -120,7 +121,7 @@ export class Failover<Channel extends Endpoint> {
   /** Streams from one node. Throws a `CallError`; after a temporary one, the next call goes to another node. */
   async *stream<T>(
     open: (channel: Channel) => AsyncGenerator<T, never>,
-    { signal, longestMs }: StreamLimits,
+    { signal, longestMs, subject }: StreamLimits & { readonly subject?: Subject },
     timers: Pick<Timers, "after"> = this.#parts.timers,
   ): AsyncGenerator<T, void> {
     const { members, readFailure } = this.#options;
@@ -146,7 +147,7 @@ export class Failover<Channel extends Endpoint> {
       const { error } = readFailure(asError(thrown), channel.address);
       // A whole fleet loses its open streams at once, and the other nodes have enough to do with those.
       if (error.retryable) members.leave(node, { isQuiet: wasOpen });
-      throw error;
+      throw subject === undefined ? error : about(subject, error);
     } finally {
       node.streams--;
     }

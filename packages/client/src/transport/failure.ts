@@ -87,7 +87,17 @@ export function readFailure(thrown: Error, address: string): Failure {
 export function refusal(message: string, failure: CallFailure): Failure {
   const ErrorClass = CLASSES.get(failure.code) ?? CallError;
   const recovery = RECOVERIES.get(failure.code);
-  return { error: new ErrorClass(message, failure), kind: recovery === undefined ? "final" : KINDS[recovery] };
+  // Vault tells an invalid token from a missing right only by this text.
+  const isBare = ErrorClass === PermissionDeniedError && message === "permission denied";
+  const subcode = failure.subcode ?? (isBare ? "invalid_token" : undefined);
+  const error = new ErrorClass(oneLine(message), { ...failure, subcode });
+  return { error, kind: recovery === undefined ? "final" : KINDS[recovery] };
+}
+
+/** Joins the lines of a server's text, which may be a list under a heading such as "1 error occurred:". */
+function oneLine(text: string): string {
+  const items = text.replace(/^\d+ errors? occurred:\s*\* /, "").split("\n\t* ");
+  return items.join("; ").replaceAll(/\s+/g, " ").trim();
 }
 
 /** The error for a response that has not come. */
@@ -95,10 +105,9 @@ export function unavailable(message: string, failure: Omit<CallFailure, "code">)
   return new UnavailableError(message, { ...failure, code: "unavailable" });
 }
 
-/** True if the token is unknown, expired or revoked. Vault tells that only by its text. */
+/** True if the token is unknown, expired or revoked. */
 export function isInvalidToken(error: unknown): boolean {
-  if (!(error instanceof PermissionDeniedError)) return false;
-  return error.subcode === undefined ? error.message === "permission denied" : error.subcode === "invalid_token";
+  return error instanceof PermissionDeniedError && error.subcode === "invalid_token";
 }
 
 /** The subcode of `unavailable` for a handshake that has failed over a certificate. */

@@ -17,6 +17,7 @@ import { type MemberAccess, Members, PROBE_MS } from "./members.ts";
 import { NODE_PATH } from "./node-paths.ts";
 import { QUICK_ROUTE, type RouteTime, routeTimeOf } from "./route-time.ts";
 import { linkedController } from "./signals.ts";
+import { about, type Subject } from "./subject.ts";
 import { uuidV7 } from "./uuid-v7.ts";
 
 /** A request to a path of the API. */
@@ -135,19 +136,21 @@ export class HttpCaller {
     const kind = { write: false, staysWithGiven: isForNode(raw), route: timeOfRoute(raw), onFailure };
     const reply = await this.#failover.call(attempt, kind, options).catch((error: unknown) => {
       const isUnconfirmed = error instanceof CallError && error.cause instanceof ResponseError;
-      throw doubt !== undefined && isUnconfirmed ? notRepeated(doubt) : error;
+      throw about(subjectOf(request), doubt !== undefined && isUnconfirmed ? notRepeated(doubt) : error);
     });
     const body = reply.body.length === 0 ? {} : parseObject(reply.body);
     if (body === undefined) throw new ResponseError(`the response for ${request.path} is not a JSON object`);
     return { body, text: fromUtf8(reply.body), serverMs: Date.parse(reply.headers.date ?? "") || undefined };
   }
 
-  /** With several nodes, moves on to one that responds, so that a write is not lost at a hanging one. Throws `CallError`. */
-  async findResponsiveNode(options: CallOptions): Promise<void> {
+  /** With several nodes, moves on to one that responds, so that `request` is not lost at a hanging one. Throws `CallError`. */
+  async findResponsiveNode(request: ApiRequest, options: CallOptions): Promise<void> {
     if (this.#connection.addresses.length === 1) return;
     const probe = this.#withHeaders({ method: "GET", target: "/v1/sys/seal-status" });
     const attempt = (channel: HttpChannel, tryMs: number) => channel.send(probe, { tryMs, signal: options.signal });
-    await this.#failover.call(attempt, { write: false }, options);
+    await this.#failover.call(attempt, { write: false }, options).catch((error: unknown) => {
+      throw about(subjectOf(request), error);
+    });
   }
 
   /** Like `open`, but adds the connection's headers and reads the whole response. */
@@ -182,7 +185,10 @@ export class HttpCaller {
   /** Streams from one node. Throws a `CallError`; after a temporary one, the next request goes to another node. */
   stream(request: ApiRequest, limits: StreamLimits): AsyncGenerator<JsonObject, void> {
     const raw = this.#withHeaders(rawOf(request));
-    return this.#failover.stream((channel) => channel.stream(raw, limits), limits);
+    return this.#failover.stream((channel) => channel.stream(raw, limits), {
+      ...limits,
+      subject: { operation: "watch", path: request.path },
+    });
   }
 
   /** Running requests fail. Idempotent. */
@@ -269,6 +275,11 @@ export class HttpCaller {
     };
     return { ...request, headers: { ...headers, ...own, ...request.headers } };
   }
+}
+
+function subjectOf({ method, path, query }: ApiRequest): Subject {
+  if (method !== "GET") return { operation: "write", path };
+  return { operation: query?.["list"] === "true" ? "list" : "read", path };
 }
 
 function isForNode(request: RawRequest): boolean {

@@ -1,6 +1,7 @@
 /** The scenarios that prove the promises of the libraries for Node, Go and Python. `scenarios.test.ts` has the others. */
 import { describe, expect, it } from "vitest";
 import { revocationScenarios, waitingScenarios } from "./delay-scenarios.ts";
+import { errorScenarios } from "./error-scenarios.ts";
 import { memberScenarios, scriptedMemberScenarios } from "./member-scenarios.ts";
 import { pauseScenarios } from "./pause-scenarios.ts";
 import { slowScenarios } from "./slow-scenarios.ts";
@@ -10,6 +11,7 @@ import { checkAtTheEnd, IS_FULL, together, World } from "./world.ts";
 const world = new World();
 
 describe("with one address, a library", () => memberScenarios(world));
+describe("errors", () => errorScenarios(world));
 describe("revocations", () => revocationScenarios(world));
 // These mostly wait.
 describe.concurrent("background work", () => {
