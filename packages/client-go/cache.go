@@ -40,6 +40,13 @@ type entry struct {
 	epoch  uint64
 }
 
+// isYounger reports whether the entry was read within a time, and delete_version_after has not deleted its version
+// since. No watch reports that.
+func (e *entry) isYounger(age time.Duration) bool {
+	deleted := e.secret.Version.Deleted
+	return time.Since(e.read) < age && (deleted.IsZero() || time.Now().Before(deleted))
+}
+
 func newCache(kv *KV, limits CacheLimits) *cache {
 	limits = CacheLimits{cmp.Or(limits.Entries, 1000), cmp.Or(limits.MaxAge, 5*time.Minute), cmp.Or(limits.MaxStale, 24*time.Hour)}
 	return &cache{kv: kv, limits: limits, entries: map[string]*entry{}}
@@ -47,7 +54,7 @@ func newCache(kv *KV, limits CacheLimits) *cache {
 
 func (c *cache) get(ctx context.Context, path string) (Secret, error) {
 	c.mu.RLock()
-	if e := c.entries[path]; e != nil && c.connected && e.epoch == c.epoch && time.Since(e.read) < c.limits.MaxAge {
+	if e := c.entries[path]; e != nil && c.connected && e.epoch == c.epoch && e.isYounger(c.limits.MaxAge) {
 		defer c.mu.RUnlock()
 		return e.secret, e.err
 	}
@@ -115,7 +122,7 @@ func (c *cache) entry(path string) *entry {
 }
 
 func (c *cache) usable(path string, e *entry) bool {
-	return c.entries[path] == e && time.Since(e.read) < c.limits.MaxStale && c.kv.c.life.Err() == nil
+	return c.entries[path] == e && e.isYounger(c.limits.MaxStale) && c.kv.c.life.Err() == nil
 }
 
 func (c *cache) apply(event Event) {

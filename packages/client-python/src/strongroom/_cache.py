@@ -24,6 +24,11 @@ class _Entry:
     read_at: float = -math.inf
     epoch: int = -1
 
+    def is_younger(self, seconds: float) -> bool:
+        """Also returns False once `delete_version_after` has deleted its version, which no watch reports."""
+        deleted = None if (secret := self.secret) is None else secret.version.deleted
+        return time.monotonic() - self.read_at < seconds and (deleted is None or time.time() < deleted.timestamp())
+
     def copy(self, mount: str, path: str, *, stale: bool = False) -> Secret:
         if (secret := self.secret) is None:
             raise missing(mount, path)
@@ -48,7 +53,7 @@ class SecretCache:
         entry = self._entries.get(path)
         if entry is None or entry.epoch != self._epoch or not self._connected:
             return None
-        return entry.copy(self._mount, path) if time.monotonic() - entry.read_at < self._limits.max_age else None
+        return entry.copy(self._mount, path) if entry.is_younger(self._limits.max_age) else None
 
     async def load(self, path: str) -> Secret:
         self._session.check_loop()
@@ -93,7 +98,7 @@ class SecretCache:
         return fresh.copy(self._mount, path)
 
     def _is_usable(self, path: str, entry: _Entry) -> bool:
-        return self._entries.get(path) is entry and time.monotonic() - entry.read_at < self._limits.max_stale
+        return self._entries.get(path) is entry and entry.is_younger(self._limits.max_stale)
 
     def _apply(self, event: Event) -> None:
         if not self._connected or event.type == "resync":

@@ -11,14 +11,21 @@ import { SecretCache } from "./secret-cache.ts";
 async function start(options: Partial<CacheOptions> = {}) {
   const { context, pass, reported } = virtualContext();
   const events = new PassThrough({ objectMode: true });
-  const server = { n: 1, reads: 0, delayMs: 0, error: undefined as Error | undefined, disconnect: () => {} };
+  const server = {
+    n: 1,
+    reads: 0,
+    delayMs: 0,
+    version: {},
+    error: undefined as Error | undefined,
+    disconnect: () => {},
+  };
   const cache = new SecretCache({ maxEntries: 10, maxAgeMs: 60_000, maxStaleMs: 100_000, ...options }, context, {
     read: async () => {
       const { n, error, delayMs } = server;
       server.reads++;
       if (delayMs > 0) await sleep(context.timers, delayMs);
       if (error) throw error;
-      return { data: { n } } as unknown as Secret;
+      return { data: { n }, version: server.version } as unknown as Secret;
     },
     watch: (onDisconnect) => {
       server.disconnect = onDisconnect;
@@ -37,17 +44,28 @@ async function start(options: Partial<CacheOptions> = {}) {
   await get();
   await send("bookmark");
   server.reads = 0;
-  return { cache, server, events, send, get, fail, pass, reported };
+  return { cache, context, server, events, send, get, fail, pass, reported };
 }
 
 describe("SecretCache", () => {
   it("serves copies from memory until their maximum age", async () => {
     const { server, get, pass } = await start();
     Object.assign((await get())?.data ?? {}, { n: 9 });
-    expect([await get(), server.reads]).toEqual([{ data: { n: 1 } }, 0]);
+    expect([await get(), server.reads]).toEqual([{ data: { n: 1 }, version: {} }, 0]);
     await pass(60_000);
     await Promise.all([get(), get()]);
     expect(server.reads).toBe(1);
+  });
+
+  it("does not serve a version after the time of its deletion, not even in an outage", async () => {
+    const { server, context, send, get, pass } = await start();
+    server.version = { deletionTime: new Date(context.clock.wallMs() + 5000) };
+    await send("put");
+    server.error = UNAVAILABLE;
+    await pass(4750);
+    expect(await get()).toEqual({ data: { n: 1 }, version: server.version });
+    await pass(250);
+    await expect(get()).rejects.toBe(UNAVAILABLE);
   });
 
   it("never serves a version older than a reported change, however reads and changes interleave", async () => {
@@ -79,14 +97,14 @@ describe("SecretCache", () => {
     server.n = 2;
     await send("put");
     fail(UNAVAILABLE);
-    expect(await get()).toEqual({ data: { n: 2 }, stale: true });
+    expect(await get()).toEqual({ data: { n: 2 }, version: {}, stale: true });
     await expect(get("never-read")).rejects.toBe(UNAVAILABLE);
     await pass(100_000);
     await expect(get()).rejects.toBe(UNAVAILABLE);
   });
 
   it.each([
-    ["put", { data: { n: 2 }, stale: true }],
+    ["put", { data: { n: 2 }, version: {}, stale: true }],
     ["delete", UNAVAILABLE],
   ])("never falls back to an older version than it returned, if a %s overtakes the read", async (type, expected) => {
     const { server, send, get, fail, pass } = await start();
@@ -96,7 +114,7 @@ describe("SecretCache", () => {
     Object.assign(server, { error: UNAVAILABLE, delayMs: 0 });
     await send(type);
     await pass(100);
-    expect(await reading).toEqual({ data: { n: 2 } });
+    expect(await reading).toEqual({ data: { n: 2 }, version: {} });
     fail(UNAVAILABLE);
     expect(await get().catch((error: unknown) => error)).toEqual(expected);
   });
@@ -124,7 +142,7 @@ describe("SecretCache", () => {
     events.destroy(DENIED);
     await pass(0);
     server.n = 2;
-    expect([await get(), reported]).toEqual([{ data: { n: 2 } }, [DENIED]]);
+    expect([await get(), reported]).toEqual([{ data: { n: 2 }, version: {} }, [DENIED]]);
   });
 
   it("drops the least recently used secret", async () => {
@@ -141,6 +159,6 @@ describe("SecretCache", () => {
     abort.abort();
     await expect(aborted).rejects.toThrow(AbortedError);
     await pass(500);
-    expect(await other).toEqual({ data: { n: 1 } });
+    expect(await other).toEqual({ data: { n: 1 }, version: {} });
   });
 });

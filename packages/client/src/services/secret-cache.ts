@@ -60,7 +60,8 @@ export class SecretCache {
     if (nowMs >= this.#nextWatchMs) void this.#watch();
     const entry = this.#use(path);
     const { value } = entry;
-    const hit = value && entry.current && this.#connected && nowMs - value.readMs < this.#options.maxAgeMs;
+    const isCurrent = entry.current && this.#connected && !this.#hasExpired(entry);
+    const hit = value && isCurrent && nowMs - value.readMs < this.#options.maxAgeMs;
     const secret = hit ? value.secret : await this.#readOrFallBack(path, entry, options);
     return secret && { ...structuredClone({ ...secret, data: undefined }), data: copyJson(secret.data) };
   }
@@ -101,8 +102,15 @@ export class SecretCache {
     return entry.value?.secret && { ...entry.value.secret, stale: true };
   }
 
-  #hasFallback({ value, current }: Entry): boolean {
-    if (value === undefined) return false;
+  /** True once `delete_version_after` has deleted the entry's version, which no watch reports. */
+  #hasExpired({ value }: Entry): boolean {
+    const deletionTime = value?.secret?.data === undefined ? undefined : value.secret.version.deletionTime;
+    return deletionTime !== undefined && deletionTime.getTime() <= this.#context.clock.wallMs();
+  }
+
+  #hasFallback(entry: Entry): boolean {
+    const { value, current } = entry;
+    if (value === undefined || this.#hasExpired(entry)) return false;
     const confirmedMs = current ? Math.max(value.readMs, this.#lastEventMs) : value.readMs;
     return this.#context.clock.monotonicMs() - confirmedMs < this.#options.maxStaleMs;
   }

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { run } from "../../../long/install/command.ts";
 import type { Client } from "./library.ts";
 import { startNginx } from "./nginx.ts";
-import { changes, SELF, startWatch } from "./steps.ts";
+import { changes, codeOf, SELF, startWatch } from "./steps.ts";
 import { ROOT } from "./toolchains.ts";
 import { together, type World } from "./world.ts";
 
@@ -63,6 +63,23 @@ export function waitingScenarios(world: World): void {
     expect(await run(process.execPath, ["--conditions=source", "--input-type=module", "-e", script], options)).toBe(
       "2",
     );
+  });
+
+  it("a cache serves no version that delete_version_after has deleted", async ({ expect, onTestFinished }) => {
+    await world.each(async (library) => {
+      const client = await world.connect(library, { cache: true }, onTestFinished);
+      const [path, kv] = [`app/expiring/${library.name}`, world.root.kv("secret")];
+      // Only a connected watch can show the cache a second version.
+      for (const version of [1, 2]) {
+        await kv.put(path, {});
+        await expect.poll(() => client.get({ path })).toMatchObject({ version });
+      }
+      await world.write(`secret/metadata/${path}`, { delete_version_after: "5s" });
+      await kv.put(path, {});
+      await expect.poll(() => client.get({ path })).toMatchObject({ version: 3 });
+      await expect.poll(async () => (await kv.get(path))?.data, { interval: 250 }).toBeUndefined();
+      expect(await codeOf(client.get({ path }))).toBe("not_found");
+    });
   });
 
   it("behind a proxy that falls silent, a cache, a watch and a kept lease catch up", async ({
