@@ -3,6 +3,7 @@ package strongroom
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -153,7 +154,19 @@ func (r *Rotating) revoke(credential Credential) error {
 	if credential.Lease.ID == "" || r.c.life.Err() != nil {
 		return nil
 	}
-	return r.c.RevokeLease(r.c.life, credential.Lease.ID)
+	denial := r.c.RevokeLease(r.c.life, credential.Lease.ID)
+	if !errors.Is(denial, ErrPermissionDenied) || isInvalidToken(denial) || !credential.Lease.Renewable {
+		return denial
+	}
+	// The default policy allows no revocation, but a renewal can shorten a lease.
+	switch lease, err := r.c.RenewLease(r.c.life, credential.Lease.ID, time.Second); {
+	case hasEnded(lease, err):
+		return nil
+	case errors.Is(err, ErrPermissionDenied):
+		return denial
+	default:
+		return err
+	}
 }
 
 func (c Credential) secret() string { return cmp.Or(c.Password.Reveal(), c.PrivateKey.Reveal()) }

@@ -8,7 +8,7 @@ import json
 from collections.abc import AsyncIterator, Awaitable, Callable
 
 from ._cache import PATIENCE
-from ._errors import OptionsError, StrongroomError
+from ._errors import OptionsError, PermissionDeniedError, StrongroomError
 from ._keeper import Grant, Keeper, Signal, log, wait
 from ._lease_watch import LeaseWatch
 from ._leases import Leases
@@ -109,7 +109,7 @@ class Database:
         async def switch(previous: Credential | None, _: Credential | None) -> None:
             try:
                 if previous and previous.lease and not self._session.closed:
-                    await self._leases.revoke(previous.lease.id)
+                    await self._end(previous.lease)
             except StrongroomError as error:
                 log.warning("a lease could not be revoked, so it lasts until it expires: %s", error)
 
@@ -149,6 +149,21 @@ class Database:
         async with contextlib.AsyncExitStack() as stack:
             stack.callback(watching.cancel)
             yield await self._keep(stack, role, acquire, switch, overlap)
+
+    async def _end(self, lease: Lease) -> None:
+        try:
+            await self._leases.revoke(lease.id)
+        except PermissionDeniedError as denial:
+            if denial.subcode == "invalid_token" or not lease.renewable:
+                raise
+            # The default policy allows no revocation, but a renewal can shorten a lease.
+            try:
+                await self._leases.renew(lease.id, 1)
+            except PermissionDeniedError:
+                raise denial from None
+            except StrongroomError as error:
+                if error.code != "invalid_request":  # That lease has ended.
+                    raise
 
     async def _keep(
         self,

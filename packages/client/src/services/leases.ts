@@ -1,9 +1,10 @@
 import { LeaseService } from "@strongroom/proto";
 import { type Cancel, present } from "@strongroom/runtime";
-import { ClientOptionsError, ResponseError } from "../errors.ts";
+import { ClientOptionsError, PermissionDeniedError, ResponseError } from "../errors.ts";
 import { waitFor } from "../session/context.ts";
 import { type Grant, Keeper } from "../session/keeper.ts";
 import type { Session } from "../session/session.ts";
+import { isInvalidToken } from "../transport/failure.ts";
 import { linkedController } from "../transport/signals.ts";
 import type { CallOptions, JsonObject, Lease, Leased } from "../types.ts";
 import { delayMs, uint32 } from "./arguments.ts";
@@ -207,7 +208,16 @@ export class KeptLease<Data = JsonObject> {
   }
 
   async #revoke(leased: Leased<Data> | undefined, options: CallOptions): Promise<void> {
-    if (leased !== undefined && !this.#session.context.closed.aborted)
-      await this.#leases.revoke(leased.lease.id, options);
+    if (leased === undefined || this.#session.context.closed.aborted) return;
+    const { id, renewable } = leased.lease;
+    try {
+      await this.#leases.revoke(id, options);
+    } catch (denial) {
+      if (!(denial instanceof PermissionDeniedError) || isInvalidToken(denial) || !renewable) throw denial;
+      // The default policy allows no revocation, but a renewal can shorten a lease.
+      await this.#leases.renew(id, { ...options, incrementSeconds: 1 }).catch((error: unknown) => {
+        if (!isEndOfLease(error)) throw error instanceof PermissionDeniedError ? denial : error;
+      });
+    }
   }
 }

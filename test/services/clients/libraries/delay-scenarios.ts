@@ -43,6 +43,24 @@ export function revocationScenarios(world: World): void {
       for (const each of [client, batch]) await each.release();
       expect(await exists(user)).toBe(false);
     }));
+
+  it("a token that may only read the role ends its replaced user, and its last one", async () => {
+    await world.write("sys/policies/acl/narrow", {
+      policy: 'path "database/creds/reader" { capabilities = ["read"] }',
+    });
+    const { token } = await world.root.tokens.create({ policies: ["narrow"] });
+    await world.each(async (library) => {
+      const client = await world.connect(library, { env: { VAULT_TOKEN: token } });
+      await client.keep({ role: "reader", overlapMs: 0 });
+      const first = await client.credential();
+      await client.rotate();
+      const second = await client.credential();
+      await expect.poll(() => exists(first.user)).toBe(false);
+      expect([await client.credential(), await exists(second.user)]).toEqual([second, true]);
+      await client.release();
+      await expect.poll(() => exists(second.user)).toBe(false);
+    });
+  });
 }
 
 /** These can run beside other scenarios. */
