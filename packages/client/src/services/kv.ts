@@ -182,8 +182,10 @@ export class Kv {
    * first event is a bookmark or a resync. Ends when the client is closed.
    *
    * ```ts
+   * let isFirst = true;
    * for await (const event of kv.watch("billing/")) {
-   *   if (event.type !== "bookmark") await readEverything();
+   *   if (isFirst || event.type !== "bookmark") await readEverything();
+   *   isFirst = false;
    * }
    * ```
    */
