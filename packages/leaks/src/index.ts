@@ -13,6 +13,6 @@ export { StoredValues } from "./search/stored-values.ts";
 export { scanPath } from "./sources/folders.ts";
 export { Repository } from "./sources/git.ts";
 export { type HistoryOptions, listHistory, scanHistory } from "./sources/history.ts";
-export { scanInput } from "./sources/push.ts";
+export { scanInput, scanPush } from "./sources/push.ts";
 export { Scan } from "./sources/scan.ts";
 export { scanStaged } from "./sources/staged.ts";

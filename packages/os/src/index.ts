@@ -26,6 +26,6 @@ export {
 } from "./private-files.ts";
 export { gitHookScript, installedProgram, SSH_ASKPASS, shellCommand, variableLine } from "./shell.ts";
 export { ENDS_TREE, exitCodeOf, isSignal, onInterrupt, onSignals, raise, sendSignal } from "./signals.ts";
-export { standardInput } from "./standard-input.ts";
+export { isInputRedirected } from "./standard-input.ts";
 export { temporaryDirectory } from "./temporary-directory.ts";
 export { distinctVariables, loadsCodeHere, mergeEnvironments, variableKey } from "./variables.ts";

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { ROOT } from "../../tools/repository.ts";
 
 /** Lower these when you simplify a function, and never raise them. */
-const EXEMPT = { functions: 47, complexity: 1625 };
+const EXEMPT = { functions: 47, complexity: 1618 };
 
 it("the exempt files gain no complexity, and each still needs its exemption", () => {
   const listed: string[] = JSON.parse(readFileSync(`${ROOT}/.biome.json`, "utf8")).overrides[0].includes;

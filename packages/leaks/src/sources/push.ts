@@ -15,21 +15,25 @@ interface Update {
   readonly remote: string;
 }
 
-export interface PipeOptions {
+export interface Push {
   readonly repository: Repository;
-  /** True if git is known to write the pipe. It may then be empty. */
-  readonly isPush: boolean;
   /** The name or the URL to which git pushes. */
-  readonly remote?: string | undefined;
+  readonly remote: string;
 }
 
-/** Scans a pipe, or the push that it announces. Throws `LeakScanError`. */
-export async function scanInput(scan: Scan, name: string, chunks: Chunks, options: PipeOptions): Promise<void> {
+/** Scans the data of a pipe. Throws `LeakScanError` for git's list of a push, which would always look clean. */
+export async function scanInput(scan: Scan, name: string, chunks: Chunks): Promise<void> {
   const reader = new ByteReader(chunks);
-  const updates = await updatesIn(reader);
-  if (updates !== undefined && (updates.length > 0 || options.isPush)) return await scanPush(scan, updates, options);
-  if (options.remote !== undefined) throw new LeakScanError("it is not the list that git gives to a pre-push hook");
+  if ((await updatesIn(reader))?.length)
+    throw new LeakScanError(`it is git's list for a pre-push hook; give -pre-push="$1" in place of -`);
   await scan.addPipe(name, reader.rest());
+}
+
+/** Scans the push that git's list announces. Throws `LeakScanError`. */
+export async function scanPush(scan: Scan, list: Chunks, push: Push): Promise<void> {
+  const updates = await updatesIn(new ByteReader(list));
+  if (updates === undefined) throw new LeakScanError("it is not the list that git gives to a pre-push hook");
+  await scanUpdates(scan, updates, push);
 }
 
 /** Returns undefined unless each line is an update of a ref. It consumes nothing. */
@@ -49,7 +53,7 @@ async function updatesIn(reader: ByteReader): Promise<readonly Update[] | undefi
   return updates;
 }
 
-async function scanPush(scan: Scan, updates: readonly Update[], { repository, remote }: PipeOptions): Promise<void> {
+async function scanUpdates(scan: Scan, updates: readonly Update[], { repository, remote }: Push): Promise<void> {
   // Either there is nothing to push, or an earlier command of the hook has read the list. Then any local ref may be pushed.
   const local =
     updates.length > 0
@@ -59,20 +63,13 @@ async function scanPush(scan: Scan, updates: readonly Update[], { repository, re
   const tips = local.filter((id) => /[^0]/.test(id));
   if (tips.length === 0) return;
   const remotes = await repository.lines(["remote"]);
-  const target = remote ?? (remotes.length === 1 ? remotes[0] : undefined);
   // A forced push may replace commits that were never fetched.
   const replaced = await repository.typesOf(updates.map((update) => update.remote));
-  const tracked =
-    target !== undefined && remotes.includes(target)
-      ? await repository.lines(["for-each-ref", "--format=%(objectname)", `refs/remotes/${target}/`])
-      : [];
-  const without = (known: Iterable<string>): string[] => [...tips, ...Array.from(known, (id) => `^${id}`)];
-  const history = await listHistory(repository, { revisions: without([...replaced.keys(), ...tracked]) });
-  if (remote === undefined && tracked.length > 0) {
-    const all = Number(await repository.output(["rev-list", "--count", "--stdin"], without(replaced.keys())));
-    const reason = `the commits that ${target} has (${all - history.commits}); -pre-push="$1" names the push's remote`;
-    if (all > history.commits) scan.omit(repository.folder, reason, false);
-  }
+  const tracked = remotes.includes(remote)
+    ? await repository.lines(["for-each-ref", "--format=%(objectname)", `refs/remotes/${remote}/`])
+    : [];
+  const known = [...replaced.keys(), ...tracked].map((id) => `^${id}`);
+  const history = await listHistory(repository, { revisions: [...tips, ...known] });
   // A new name for commits that the remote has sends nothing.
   if (history.versions.length > 0) await scanHistory(scan, history);
 }

@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { withoutRepeats } from "../search/repeats.ts";
 import { base64, found, generated, SEED, scanned } from "../testing/scanning.ts";
 import { isRandom } from "../text/randomness.ts";
-import { type PipeOptions, scanInput } from "./push.ts";
+import { type Push, scanPush } from "./push.ts";
 
 const MIB = 1024 * 1024;
 const VALUE = 'k9/Zq"7 &<x>+é\\Tt4';
@@ -72,8 +72,8 @@ describe("without a server", () => {
   });
 
   it("refuses other input than git's list of refs in a pre-push hook", async () => {
-    const options = { isPush: true, remote: "origin" } as PipeOptions;
-    await expect(scanInput(await scanned(""), "-", [Buffer.from("text\n")], options)).rejects.toThrow("pre-push hook");
+    const options = { remote: "origin" } as Push;
+    await expect(scanPush(await scanned(""), [Buffer.from("text\n")], options)).rejects.toThrow("pre-push hook");
   });
 
   it("finds a private key across two chunks once, at its line", async () => {

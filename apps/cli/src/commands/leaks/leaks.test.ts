@@ -342,26 +342,31 @@ describe("a push", () => {
     expect(push("origin", "side")).toMatch(/^1 .*\na:1 /s);
   }, 60_000);
 
-  it("is scanned by a hook without flags, also after another command has read git's list", () => {
-    const hook = (before: string) =>
-      writeFileSync(join(repository, ".git/hooks/pre-push"), `#!/bin/sh\n${before}\n'${COMMAND}' leaks scan\n`, {
-        mode: 0o755,
-      });
-    hook("");
-    expect(push("origin", "main")).toMatch(/^0 .*up-to-date/s);
-    commit({ a: token(2) });
-    commit({ a: "" });
-    expect(push("origin", "main:new")).toMatch(/^1 .*\n1 finding in 2 commits.*the commits that origin has \(1\)/s);
-    hook("cat >/dev/null");
-    expect(push("origin", "main")).toMatch(/^1 .*\n1 finding in 2 commits/s);
-  }, 60_000);
+  it.each(["", "-"])(
+    "is stopped by a hook that runs the scan with '%s' in place of -pre-push",
+    (path) => {
+      const hook = `#!/bin/sh\n'${COMMAND}' leaks scan ${path}\n`;
+      writeFileSync(join(repository, ".git/hooks/pre-push"), hook, { mode: 0o755 });
+      commit({ a: "clean" });
+      expect(push("origin", "main")).toMatch(/^1 .*-pre-push="\$1"/s);
+    },
+    60_000,
+  );
 });
 
-it("reads a pipe, but not the script that a shell reads from one", () => {
+it("reads standard input only for a dash, and never the script that a shell reads from there", () => {
   write("a", token(1));
-  const script = `echo clean | ('${COMMAND}' leaks scan; echo "pipe $?")\n'${COMMAND}' leaks scan\necho "folder $?"\n`;
-  const { stdout } = spawnSync("sh", ["-c", "cat | sh -eu +e"], { cwd: repository, input: script, encoding: "utf8" });
-  expect(stdout).toMatch(/pipe 0\n.*folder 1\n$/s);
+  const script = `echo clean | '${COMMAND}' leaks scan -; echo "dash $?"
+    '${COMMAND}' leaks scan; echo "unclear $?"
+    '${COMMAND}' leaks scan .; echo "dot $?"
+    '${COMMAND}' leaks scan </dev/null; echo "folder $?"`;
+  const { stdout, stderr } = spawnSync("sh", ["-c", "cat | bash"], {
+    cwd: repository,
+    input: script,
+    encoding: "utf8",
+  });
+  expect(stdout).toMatch(/dash 0\nunclear 2\n.*dot 1\n.*folder 1\n$/s);
+  expect(stderr).toContain("say what to scan");
 }, 60_000);
 
 it("is never clean if -match has no value to search for", async () => {

@@ -11,11 +11,12 @@ import {
   scanHistory,
   scanInput,
   scanPath,
+  scanPush,
   scanStaged,
   scanVerdict,
   withoutKnown,
 } from "@strongroom/leaks";
-import { MODE, standardInput } from "@strongroom/os";
+import { isInputRedirected, MODE } from "@strongroom/os";
 import { replaceFile } from "@strongroom/os/files";
 import { asError } from "@strongroom/runtime";
 import { attempt, LocalError } from "../../errors.ts";
@@ -28,13 +29,20 @@ import { counted } from "../../output/counted.ts";
 import { ProgressBar } from "../../output/progress-bar.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
+interface Source {
+  readonly name: string;
+  readonly read: (scan: Scan) => Promise<void>;
+}
+
+type GitOptions = HistoryOptions & { readonly history: boolean; readonly staged: boolean | undefined };
+
 const EXIT_OF = { yes: 0, no: 1, unknown: 2 } as const;
 const STANDARD_INPUT = "(standard input)";
 const FORMATS = ["table", "json", "sarif"];
 
 export const leaksScan: Command = defineApiCommand({
   usage: "[options] [PATH… | -]",
-  description: `Searches files, folders, zip and tar archives, images of docker save or standard input for secrets, and never prints a value. Without a PATH it reads a pipe, or else the current folder. If the pipe has git's list for a pre-push hook, it searches the commits and tags to be pushed. It needs no server to find cloud keys, private keys, tokens and key shares. With -match it also finds the cluster's own secrets and their secret parts, also escaped, encoded or in old versions: it reads them with your token and compares them on this machine.
+  description: `Searches files, folders, zip and tar archives, images of docker save or standard input for secrets, and never prints a value. It reads standard input only for - and -pre-push. Without a PATH it searches the current folder, but refuses if standard input is a pipe or a file: give . in scripts. It needs no server to find cloud keys, private keys, tokens and key shares. With -match it also finds the cluster's own secrets and their secret parts, also escaped, encoded or in old versions: it reads them with your token and compares them on this machine.
 
 Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if an input was empty or not read, or -match has no value. A file in a folder that cannot be decoded, such as an xz archive, a PDF file or a picture, is named as skipped and does not change the exit code.
 
@@ -89,14 +97,7 @@ Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if 
     if (range === "" || exclude.some((pattern) => /^[./]*$|^!/.test(pattern)))
       throw new LocalError("-range must not be empty, and -exclude needs a name without a leading !.");
     const baseline = flags.baseline === undefined ? undefined : readBaseline(flags.baseline);
-    const input = standardInput();
-    const readsInput = remote !== undefined || (!history && !staged && (input === "data" || input === "push"));
-    const pipe = { repository: new Repository("."), isPush: remote !== undefined || input === "push", remote };
-    const sources = (positional.length > 0 ? positional : [readsInput ? "-" : "."]).map((path) =>
-      path === "-" && !history && !staged
-        ? { name: STANDARD_INPUT, read: (scan: Scan) => scanInput(scan, STANDARD_INPUT, process.stdin, pipe) }
-        : { name: path, read: sourceAt(path, { history, staged, range, reflog }) },
-    );
+    const sources = sourcesOf(positional, { remote, history, staged, range, reflog });
     const matched = flags.match.length === 0 ? undefined : await valuesOf(context, readConnection(), flags.match);
 
     let bar: ProgressBar | undefined;
@@ -130,11 +131,31 @@ Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if 
   },
 });
 
+/** Throws `LocalError` if the command line does not say whether standard input is meant. */
+function sourcesOf(
+  paths: readonly string[],
+  { remote, ...options }: GitOptions & { readonly remote: string | undefined },
+): readonly Source[] {
+  if (remote !== undefined) {
+    const push = { repository: new Repository("."), remote };
+    return [{ name: STANDARD_INPUT, read: (scan) => scanPush(scan, process.stdin, push) }];
+  }
+  const readsGit = options.history || options.staged === true;
+  // A command inherits its input, which may be the rest of the script that runs it.
+  if (paths.length === 0 && !readsGit && isInputRedirected()) {
+    throw new LocalError(
+      'Standard input is a pipe or a file, so say what to scan: . for the current folder, - for standard input, or -pre-push="$1" in a pre-push hook.',
+    );
+  }
+  return (paths.length > 0 ? paths : ["."]).map((path) =>
+    path === "-" && !readsGit
+      ? { name: STANDARD_INPUT, read: (scan) => scanInput(scan, STANDARD_INPUT, process.stdin) }
+      : { name: path, read: sourceAt(path, options) },
+  );
+}
+
 /** Returns the function that scans a path. Git begins to list a history at once, while the cluster's values are read. */
-function sourceAt(
-  path: string,
-  { history, staged, ...options }: HistoryOptions & { readonly history: boolean; readonly staged: boolean | undefined },
-): (scan: Scan) => Promise<void> {
+function sourceAt(path: string, { history, staged, ...options }: GitOptions): Source["read"] {
   if (!history && !staged) return (scan) => scanPath(scan, path);
   const repository = new Repository(path);
   const listing = history ? listHistory(repository, options) : undefined;
