@@ -94,6 +94,13 @@ describe("Masker", () => {
     await fc.assert(property, { seed: SEED, numRuns: 150 });
   }, 120_000);
 
+  it("hides a value in the code page 850 of cmd.exe, and the scan finds it", async () => {
+    const password = "Grüße-Øre-§42";
+    const printed = Buffer.from("[Gr\x81\xe1e-\x9dre-\xf542]\r\n", "latin1");
+    expect(masked(valuesOf(password), printed, [4]).toString()).toBe("[***]\r\n");
+    expect(await found(printed, { password })).toEqual(["f:1 password"]);
+  });
+
   it("hides an escaped value between any texts, and the scan finds it once", async () => {
     const textOf = (units: readonly string[], maxLength: number) =>
       fc.string({ unit: fc.constantFrom(...units), maxLength });

@@ -10,6 +10,10 @@ const QUOTES = [
 ] as const;
 /** Compose and make double the dollar sign, and systemd and Python's configuration files the percent sign. */
 const SIGNS = ["$", "%"];
+/** The characters from 0x80 on of code page 850, which `TextDecoder` lacks. The common letters of 437 are at the same places. */
+const CODE_PAGE_850 =
+  "ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐" +
+  "└┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u00ad±‗¾¶§÷¸°¨·¹³²■\u00a0";
 
 /** Returns the spellings that no decoding of the searched text reveals, with the value itself. */
 export function spellingsOf(bytes: string): readonly string[] {
@@ -27,11 +31,24 @@ export function spellingsOf(bytes: string): readonly string[] {
       percentDecoded(bytes),
       // Latin-1, as in properties files and the escapes of YAML.
       /^[\0-\xff]*$/.test(text) ? text : bytes,
+      // cmd.exe writes to pipes in the code page of the console.
+      inCodePage850(text) ?? bytes,
       // Without its last zero, Latin text in UTF-16 is found in either byte order.
       utf16.toString("latin1").replace(/\0$/, ""),
       /^[\0-\xff]*$/.test(text) ? bytes : Buffer.from(utf16).swap16().toString("latin1"),
     ]),
   ];
+}
+
+/** Returns undefined if the code page lacks a character. */
+function inCodePage850(text: string): string | undefined {
+  let isComplete = true;
+  const bytes = text.replaceAll(/\P{ASCII}/gu, (character) => {
+    const index = CODE_PAGE_850.indexOf(character);
+    if (index < 0) isComplete = false;
+    return String.fromCharCode(0x80 + index);
+  });
+  return isComplete ? bytes : undefined;
 }
 
 /** Returns the ways in which JavaScript, Go, Python and PHP write the bytes in a JSON string. */
