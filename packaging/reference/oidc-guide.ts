@@ -1,6 +1,6 @@
 /** Writes the providers' sections of the guide on OIDC, from the recipes that the console uses. */
 
-import { OIDC_PROVIDERS, type OidcProvider } from "@strongroom/catalogue";
+import { OIDC_PROVIDERS, OIDC_TRIAL, type OidcProvider } from "@strongroom/catalogue";
 import { withGeneratedPart } from "./generated-part.ts";
 import { fenced, prose } from "./markdown.ts";
 
@@ -17,6 +17,7 @@ function sectionOf(provider: OidcProvider): readonly string[] {
   const notes = [
     groups?.naming ?? "The tokens have no groups, so add people to [internal groups](../access/identity.md#groups).",
     ...(domainClaim ? [`**Set \`${domainClaim}\` to your domain**, so that no other account can log in.`] : []),
+    OIDC_TRIAL,
   ];
   return [
     `### ${title}`,

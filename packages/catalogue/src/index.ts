@@ -16,4 +16,4 @@ export type { BackendEntry, Catalogue, RouteEntry } from "./entries.ts";
 export { backendOf, isVaultDefault, routeOf } from "./find.ts";
 export { CATALOGUE } from "./gen/catalogue.ts";
 export { TASKS } from "./gen/tasks.ts";
-export { OIDC_PROVIDERS, type OidcProvider } from "./oidc-providers.ts";
+export { OIDC_PROVIDERS, OIDC_TRIAL, type OidcProvider } from "./oidc-providers.ts";

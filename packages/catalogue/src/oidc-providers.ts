@@ -17,6 +17,9 @@ export interface OidcProvider {
   readonly providerConfig?: Readonly<Record<string, string>>;
 }
 
+/** The end of each recipe. An administrator's own login can pass where that of a colleague fails. */
+export const OIDC_TRIAL = "Finally, let someone log in who is no administrator at the provider.";
+
 export const OIDC_PROVIDERS: Readonly<Record<string, OidcProvider>> = {
   entra: {
     title: "Microsoft Entra ID",
@@ -25,7 +28,8 @@ export const OIDC_PROVIDERS: Readonly<Record<string, OidcProvider>> = {
       "Under Certificates & secrets, create a client secret. Copy its value, not its ID.",
       "Under Token configuration, add a groups claim with the security groups.",
       "Under Enterprise applications, require an assignment, and assign people. Otherwise the whole tenant can log in, guests included.",
-      "If someone has more than 200 groups, grant the delegated permissions User.Read and GroupMember.Read.All of Microsoft Graph. The node then fetches the groups there.",
+      "Under API permissions of the registration, keep the delegated permission User.Read of Microsoft Graph. If someone has more than 200 groups, add GroupMember.Read.All, with which the node fetches them.",
+      "On the same page, grant admin consent for your tenant. With a required assignment, people cannot consent themselves.",
     ],
     issuer: "https://login.microsoftonline.com/TENANT_ID/v2.0",
     // Unlike `sub`, this ID stays the same if the application is registered again.
@@ -51,7 +55,8 @@ export const OIDC_PROVIDERS: Readonly<Record<string, OidcProvider>> = {
     title: "Okta",
     steps: [
       "Create an app integration with OIDC, of the type Web Application, with the redirect URIs. Assign people to it.",
-      "On its tab Sign On, give the ID token a groups claim filter: the name groups, Matches regex, and the value .* for all groups.",
+      "On its tab Sign On, give the ID token a groups claim filter: the name groups, Matches regex, and the value .* for Okta's own groups.",
+      'That filter leaves out groups from Active Directory. For those, use an expression in its place, such as Groups.startsWith("active_directory", "PREFIX", 100).',
       "Use your organization's URL as the issuer. One that ends in /oauth2/default has no scope groups, and ignores that filter.",
     ],
     issuer: "https://example.okta.com",

@@ -1,5 +1,5 @@
 /** A login at an OpenID Connect provider, and the policies of its groups. */
-import { OIDC_PROVIDERS, type OidcProvider } from "@strongroom/catalogue";
+import { OIDC_PROVIDERS, OIDC_TRIAL, type OidcProvider } from "@strongroom/catalogue";
 import { ExternalLink } from "lucide-react";
 import { currentNamespace } from "../../../api/location.ts";
 import { Value } from "../../../components/copy.tsx";
@@ -40,6 +40,7 @@ export const oidc = {
       {OIDC_PROVIDERS[provider]?.steps.map((step) => (
         <p key={step}>{step}</p>
       ))}
+      <p>Then fill in this form. {OIDC_TRIAL}</p>
     </Notice>
   ),
   questions(answers: Answers<Name>, situation) {
