@@ -29,8 +29,14 @@ export interface ServerFindings {
   readonly isServing: boolean;
 }
 
-/** `pid` is the server's on this machine, if one is known to run; `isLocal`: the machine was examined. */
-type Machine = { readonly pid: number | undefined; readonly isLocal: boolean };
+interface Machine {
+  /** The server's process on this machine, if one is known to run. */
+  readonly pid: number | undefined;
+  /** True if the machine was examined. */
+  readonly isLocal: boolean;
+  /** The units whose start systemd has queued. */
+  readonly waitingUnits?: readonly string[];
+}
 
 export async function serverFindings(connection: Connection, machine: Machine): Promise<ServerFindings> {
   let health: ApiBody;
@@ -76,13 +82,20 @@ async function faultFindings(
   ];
 }
 
-function silent(address: string, reason: string, { pid, isLocal }: Machine): Finding {
+function silent(address: string, reason: string, { pid, isLocal, waitingUnits = [] }: Machine): Finding {
   if (pid !== undefined)
     return finding(
       "server",
       "failure",
       `The server runs (pid ${pid}), but its API at ${address} does not respond: ${reason}`,
       "read the server's log, and check api_addr and the firewall",
+    );
+  if (["strongroom.service", "time-sync.target"].every((unit) => waitingUnits.includes(unit)))
+    return finding(
+      "server",
+      "failure",
+      "The server's start waits for time-sync.target, because the clock is not yet synchronized",
+      "make a time server reachable. If the clock is right, end the wait: sudo systemctl stop systemd-time-wait-sync chrony-wait. Then give systemd-time-wait-sync.service a drop-in with TimeoutStartSec=180",
     );
   return isLocal
     ? finding(

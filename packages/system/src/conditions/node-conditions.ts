@@ -62,7 +62,8 @@ export const CLOCK_WRONG: ConditionKind = defineCondition({
   severity: "critical",
   scope: "node",
   summary: "The node's clock differs from that of most voters, so writes through it are refused.",
-  remedy: "Set the clock of its machine, for example with `timedatectl set-ntp true`.",
+  remedy:
+    "Set the clock of its machine, for example with `timedatectl set-ntp true`. With chrony, run `chronyc makestep`, or a large error takes hours to correct.",
 });
 
 export const LOG_TIME_AHEAD: ConditionKind = defineCondition({

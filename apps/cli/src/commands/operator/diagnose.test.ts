@@ -66,6 +66,20 @@ describe("operator diagnose", () => {
     expect(asked.out).toContain("The server is unsealed and has a leader");
   });
 
+  it.each([
+    ["1 time-sync.target   start waiting", "waits for time-sync.target"],
+    ["1 network-online.target start waiting", "No server runs on this node"],
+  ])("explains a start that systemd has queued behind the job %s", async (job, text) => {
+    const folder = mkdtempSync(join(tmpdir(), "strongroom-diagnose-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, "node.hcl");
+    writeFileSync(file, `storage "raft" { path = "${folder}/data" }\nlistener "tcp" { address = "127.0.0.78:8200" }`);
+    const jobs = `${job}\n92 strongroom.service start waiting\n93 systemd-time-wait-sync.service start running`;
+    writeFileSync(join(folder, "systemctl"), `#!/bin/sh\necho '${jobs}'\n`, { mode: 0o755 });
+    const result = await harness.run(["operator", "diagnose", `-config=${file}`], { environment: { PATH: folder } });
+    expect(result).toMatchObject({ code: 1, out: expect.stringContaining(text) });
+  });
+
   it("examines the other members with a token", async () => {
     health({});
     const member = { api_address: harness.address, cluster_address: harness.address, online: true, sealed: false };

@@ -1,4 +1,5 @@
 import { requireLinux } from "@strongroom/os";
+import { waitingUnits } from "@strongroom/os/service-manager";
 import type { NodeExamination } from "@strongroom/server/diagnose";
 import { type Command, defineCommand } from "../../command.ts";
 import { clusterFindings } from "../../diagnose/cluster.ts";
@@ -47,7 +48,11 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
     const server: ServerFindings =
       isLocal && machine.node === undefined && !isAddressGiven
         ? { findings: [], isServing: false }
-        : await serverFindings(connection, { pid: machine.node?.pid, isLocal });
+        : await serverFindings(connection, {
+            pid: machine.node?.pid,
+            isLocal,
+            waitingUnits: isLocal ? waitingUnits(context.environment) : [],
+          });
     const cluster = server.isServing ? await clusterFindings(connection) : [];
     const findings = [...machine.findings, ...server.findings, ...cluster];
     const status = worst(findings);
