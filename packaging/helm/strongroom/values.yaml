@@ -138,6 +138,9 @@ server:
     requests: { cpu: 500m, memory: 1Gi }
     # The most that the container may use.
     limits: { memory: 1536Mi }
+  # The resources of the containers of the chart's Jobs and its CronJob. Default: `{ requests: { cpu: 25m, memory: 96Mi },
+  # limits: { cpu: 1, memory: 256Mi } }`
+  jobResources: null
 
   dataStorage:
     # The size of each pod's data volume. Change it with `strongroom kubernetes volumes`, and then here.

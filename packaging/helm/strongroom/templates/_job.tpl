@@ -32,5 +32,10 @@ spec:
     - name: {{ .part }}
       {{- include "strongroom.server.container" .root | nindent 6 }}
       {{- toYaml .program | nindent 6 }}
+      {{- /* The default is not in values.yaml, because an upgrade with --reuse-values would lack it. */}}
+      {{- if kindIs "map" .root.Values.server.jobResources }}
+      resources: {{ toJson .root.Values.server.jobResources }}
+      {{- else }}
       resources: { requests: { cpu: 25m, memory: 96Mi }, limits: { cpu: "1", memory: 256Mi } }
+      {{- end }}
 {{- end -}}
