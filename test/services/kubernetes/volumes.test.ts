@@ -122,6 +122,10 @@ describe("a release on the real controllers", () => {
     await upgrade(LARGER, "server.extraEnvironmentVars.A=b");
   });
 
+  it("names the set-up in the notes of an upgrade, which may correct a release that never ran", async () => {
+    expect(await helm("upgrade", "--reuse-values", "--dry-run")).toMatch(/never been set up.*\s+strongroom kubernetes init /);
+  });
+
   it("gets the audit volume exactly as the chart renders it, so that the pods restart only once", async () => {
     const values = ["enabled=true", "size=1Gi", "storageClass=fast", "annotations.example\\.com/a=b"].map(
       (value) => `server.auditStorage.${value}`,

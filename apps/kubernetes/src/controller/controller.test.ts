@@ -52,6 +52,15 @@ describe("the controller", () => {
     });
   });
 
+  it("says in the status of a ClusterSecretStore which namespaces it serves", async () => {
+    const { shop, start, reach } = await world();
+    await shop.add("ClusterSecretStore", "shared", { spec: { provider: { vault: shop.provider } } });
+    await start();
+    const message = async () => (await shop.get("ClusterSecretStore", "shared"))?.status?.conditions?.[0]?.message;
+    await reach(async () => (await message()) !== undefined);
+    expect(await message()).toMatch(/; the store serves all namespaces, because it has no conditions$/);
+  });
+
   it("writes nothing while it cannot renew its Lease", async () => {
     const { api, shop, start, reach } = await world();
     const program = await start();

@@ -6,6 +6,7 @@ import type { Term } from "../cluster/reconciler.ts";
 import { MemoryApi, objectOf } from "../testing/memory-api.ts";
 import { Catalog, NoAccessError } from "./catalog.ts";
 import type { OptionalSources } from "./options.ts";
+import { servedNamespaces } from "./served-namespaces.ts";
 
 const provider = { vault: { server: "https://strongroom.test", auth: { tokenSecretRef: { name: "a", key: "b" } } } };
 const SHARED = { kind: "ClusterSecretStore", name: "shared" };
@@ -61,6 +62,22 @@ describe("a ClusterSecretStore", () => {
   ])("with the conditions %j admits %j", async (conditions, admitted) => {
     const catalog = await catalogOf([objectOf(SHARED.kind, { name: SHARED.name }, { spec: { provider, conditions } })]);
     expect(usersOf(catalog, SHARED)).toEqual(admitted);
+  });
+
+  it.each([
+    [[], "all namespaces, because it has no conditions"],
+    [
+      [{ namespaces: ["shop"] }, { namespaceSelector: { matchLabels: {} } }],
+      "all namespaces, because a namespaceSelector is empty",
+    ],
+    [[{}], "no namespace"],
+    [
+      [{ namespaces: ["shop"], namespaceRegexes: ["the"] }],
+      "the namespace shop, each namespace with a match of /the/ anywhere in its name",
+    ],
+    [[{ namespaceSelector: { matchLabels: { a: "b" } } }], 'each namespace that {"matchLabels":{"a":"b"}} selects'],
+  ])("with the conditions %j says that it serves %s", (conditions, text) => {
+    expect(servedNamespaces({ conditions })).toBe(text);
   });
 
   it("is not served by a controller for one namespace", async () => {

@@ -6,6 +6,7 @@ import { WorkQueue } from "../cluster/work-queue.ts";
 import type { Connection } from "./connection.ts";
 import { GENERATORS, PASSWORDS } from "./definitions.ts";
 import type { Shared } from "./job.ts";
+import { servedNamespaces } from "./served-namespaces.ts";
 import type { Custom } from "./specs.ts";
 
 type StoreParts = Omit<Shared, "externalSecrets">;
@@ -65,14 +66,17 @@ export class StoreStatus {
   /** Returns undefined until the first login has ended. */
   async #readinessOf(id: string, store: Custom): Promise<Readiness | undefined> {
     const { catalog, connections } = this.#parts;
-    const connection = connections.of(catalog.check(store), undefined);
+    const source = catalog.check(store);
+    const isShared = store.metadata.namespace === undefined;
+    const served = isShared ? `; the store serves ${servedNamespaces(source.store ?? {})}` : "";
+    const connection = connections.of(source, undefined);
     if (connection === undefined) {
       this.#logins.delete(id);
-      return { ...VALID, message: "each namespace logs in with its own credentials" };
+      return { ...VALID, message: `each namespace logs in with its own credentials${served}` };
     }
     this.#logins.set(id, connection);
     const { authenticated } = (await connection.open()).status;
     if (connection.fault !== undefined) return { ...INVALID, message: connection.fault };
-    return authenticated ? { ...VALID, message: "the login works" } : undefined;
+    return authenticated ? { ...VALID, message: `the login works${served}` } : undefined;
   }
 }

@@ -153,11 +153,14 @@ it.each([
   );
 });
 
-it("whyNotRunning gives the reason of an init container that cannot start", () => {
+it.each([
+  ["ImagePullBackOff", "ImagePullBackOff"],
+  ["PodInitializing", "it waits for a volume, its network or its image; see kubectl -n secrets describe pod vault"],
+])("whyNotRunning gives the reason of an init container that waits with %s", (initReason, text) => {
   const waiting = (name: string, reason: string) => [{ name, state: { waiting: { reason } } }];
   const status = {
-    initContainerStatuses: waiting("gate", "ImagePullBackOff"),
+    initContainerStatuses: waiting("gate", initReason),
     containerStatuses: waiting("strongroom", "PodInitializing"),
   };
-  expect(whyNotRunning(objectOf("Pod", NAME, { spec: { containers: [] }, status }))).toBe("ImagePullBackOff");
+  expect(whyNotRunning(objectOf("Pod", NAME, { spec: { containers: [] }, status }))).toBe(text);
 });

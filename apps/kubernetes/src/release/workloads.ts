@@ -99,5 +99,11 @@ export function whyNotRunning(pod: LivePod | undefined, container = "strongroom"
   const unscheduled = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
   // Until the init containers have ended, the others only say "PodInitializing".
   const initReason = initContainerStatuses.find((one) => one.state?.waiting)?.state?.waiting?.reason;
-  return unscheduled?.message ?? initReason ?? state?.waiting?.reason ?? phase;
+  if (unscheduled?.message !== undefined) return unscheduled.message;
+  // Only the pod's events say what keeps its first container from starting.
+  if (initReason === "PodInitializing") {
+    const { namespace, name } = pod.metadata;
+    return `it waits for a volume, its network or its image; see kubectl -n ${namespace} describe pod ${name}`;
+  }
+  return initReason ?? state?.waiting?.reason ?? phase;
 }

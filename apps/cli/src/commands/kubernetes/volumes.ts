@@ -5,6 +5,11 @@ import { carryOut } from "../../pods/plan.ts";
 import { planVolumes } from "../../pods/volumes.ts";
 import { PLAN_FLAGS, POD_FLAGS, unsealerOf, withPods } from "./release-flags.ts";
 
+const AUDIT_ADVICE = `The audit devices have not changed. Unless one writes to the volume already, add it:
+
+  strongroom audit enable -path=volume file file_path=/var/log/strongroom/audit.log
+`;
+
 export const kubernetesVolumes: Command = defineCommand({
   usage: "[options] VALUE...",
   description: `Changes the volumes of a release of the Helm chart while it serves, which Helm cannot do. Each VALUE is one of server.dataStorage or server.auditStorage, written as for Helm's --set.
@@ -30,8 +35,9 @@ It needs no token of Strongroom, prints its plan first, and can be repeated. The
         unseal: (pod: string) => unsealer.one(pod),
         report: (sentence: string) => context.terminal.out(`${sentence}\n`),
       };
-      if (await carryOut(context.terminal, await planVolumes(cluster, options), flags))
-        context.terminal.out(`\nSet ${positional.join(" and ")} in the values of the release.\n`);
+      if (!(await carryOut(context.terminal, await planVolumes(cluster, options), flags))) return EXIT.ok;
+      context.terminal.out(`\nSet ${positional.join(" and ")} in the values of the release.\n`);
+      if (values.audit.enabled === "true") context.terminal.out(AUDIT_ADVICE);
       return EXIT.ok;
     });
   },
