@@ -6,6 +6,7 @@ import { COMMANDS } from "./commands.ts";
 import { EXIT, LocalError } from "./errors.ts";
 import { commandHelp, connectionHelp, introduction, overview } from "./help.ts";
 import { RequestPreview } from "./http/request-preview.ts";
+import { requireUnchangedFlags } from "./input/changed-arguments.ts";
 import type { Context } from "./input/context.ts";
 import { parseFlags } from "./input/flags.ts";
 import { withPaths } from "./input/path-arguments.ts";
@@ -82,6 +83,7 @@ async function runCommand(
       `${few ? "Not enough" : "Too many"} arguments.\n\nUsage: strongroom ${name} ${command.usage}\n\nFor details: strongroom ${name} -help`,
     );
   }
+  requireUnchangedFlags(context, command.flags, flags);
   const asked =
     flags["non-interactive"] === true ? { ...context, terminal: withoutPrompts(context.terminal) } : context;
   const hasFormat = command.flags["format"] === FORMAT_FLAG.format;

@@ -29,3 +29,4 @@ export { ENDS_TREE, exitCodeOf, isSignal, onInterrupt, onSignals, raise, sendSig
 export { isInputRedirected } from "./standard-input.ts";
 export { temporaryDirectory } from "./temporary-directory.ts";
 export { distinctVariables, loadsCodeHere, mergeEnvironments, variableKey } from "./variables.ts";
+export { foreignCodePage, hasLostQuotes, mayBeRewritten, mayHaveLostCharacters } from "./windows-shells.ts";

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
 import { shellQuoted } from "@strongroom/runtime";
+import { powerShellQuoted } from "@strongroom/variables";
 import { SYSTEM } from "./name.ts";
 
 const CMD_OPTIONS = ["/d", "/s", "/c"];
@@ -27,8 +28,7 @@ export function isQuotedForCmd([name, ...args]: readonly string[]): boolean {
 /** Returns the line that a user types to set a variable, or with undefined to remove it. */
 export function variableLine(name: string, value: string | undefined): string {
   if (SYSTEM !== "windows") return value === undefined ? `unset ${name}` : `export ${name}=${shellQuoted(value)}`;
-  // PowerShell also takes typographic apostrophes for quotes.
-  return `$env:${name} = ${value === undefined ? "$null" : `'${value.replaceAll(/['\u2018-\u201b]/g, "$&$&")}'`}`;
+  return `$env:${name} = ${value === undefined ? "$null" : powerShellQuoted(value)}`;
 }
 
 /** Returns the script of a git hook, which begins with `start` and ends by running `command`. Git has a `sh` on Windows too. */

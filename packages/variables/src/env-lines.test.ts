@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { parseEnv } from "node:util";
 import { describe, expect, it } from "vitest";
 import { parseEnvFile } from "./env-file.ts";
-import { envLines, shellLines } from "./env-lines.ts";
+import { envLines, powerShellLines, shellLines } from "./env-lines.ts";
 
 const PLAIN_VALUES = ["simple", "", "a b", "a#b", "a #b", " a ", "~/x", "a=b", "!x", "tab\tx", "line 1\nline 2", "é"];
 const VALUES = PLAIN_VALUES.concat([
@@ -34,6 +34,17 @@ describe("shellLines", () => {
   it("is exact in a shell", () => {
     const values = [...VALUES, ...DIVIDED, ...UNCLEAR];
     expect(inShell(shellLines(variables(values)), values.length)).toEqual(values);
+  });
+});
+
+describe("powerShellLines", () => {
+  it.each([
+    ['it\'s "$HOME"', "'it''s \"$HOME\"'"],
+    ["Grüße", '"Gr$([char]252)$([char]223)e"'],
+    ['$(id)\n"`', '"`$(id)$([char]10)`"``"'],
+    ["\u2019\u201d😀", '"$([char]8217)$([char]8221)$([char]55357)$([char]56832)"'],
+  ])("writes %j as one line of ASCII", (value, text) => {
+    expect(powerShellLines(variables([value]))).toBe(`$env:V0 = ${text}\n`);
   });
 });
 

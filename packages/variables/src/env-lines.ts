@@ -16,6 +16,18 @@ export function shellLines(variables: Variables): string {
   return linesOf(variables, (name, value) => `export ${name}=${shellQuoted(value)}`);
 }
 
+/** `$env:NAME = 'value'` for `Invoke-Expression`. Each variable is one line of ASCII, which every code page reads alike. */
+export function powerShellLines(variables: Variables): string {
+  return linesOf(variables, (name, value) => `$env:${name} = ${powerShellQuoted(value)}`);
+}
+
+/** Quotes a text for PowerShell 5 and 7, in printable ASCII. */
+export function powerShellQuoted(text: string): string {
+  if (/^[ -~]*$/.test(text)) return `'${text.replaceAll("'", "''")}'`;
+  const escaped = text.replaceAll(/["$`]/g, "`$&");
+  return `"${escaped.replaceAll(/[^ -~]/g, (unit) => `$([char]${unit.charCodeAt(0)})`)}"`;
+}
+
 /**
  * `NAME='value'` for readers of `.env` files and for shells. Throws `VariableError` for a value that they would not agree on.
  */

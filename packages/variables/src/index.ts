@@ -2,7 +2,7 @@
 
 export { loadsCode, loadsCodeInShell, loadsCodeOnWindows } from "./code-variables.ts";
 export { EnvFileError, looksLikeEnvFile, parseEnvFile, preambleOf } from "./env-file.ts";
-export { envLines, shellLines } from "./env-lines.ts";
+export { envLines, powerShellLines, powerShellQuoted, shellLines } from "./env-lines.ts";
 export {
   checkVariableName,
   folderVariables,

@@ -137,11 +137,11 @@ describe("run", () => {
     expect(out).toBe("1\nproduction\nabc\neu\n");
   });
 
-  it.each(["env", "shell"])("refuses the same variables as kv get -format=%s", async (format) => {
+  it.each(["env", "shell", "powershell"])("refuses the same variables as kv get -format=%s", async (format) => {
     const get = (...flags: string[]) => harness.run(["kv", "get", `-format=${format}`, ...flags, "secret/evil"]);
     expect(await get()).toMatchObject({ code: 1, out: "", err: expect.stringContaining("-allow-variable=LD_PRELOAD") });
-    expect((await get("-prefix=APP_")).out).toContain("APP_LD_PRELOAD=");
-    expect((await get("-allow-variable=LD_PRELOAD")).out).toContain("LD_PRELOAD=");
+    expect((await get("-prefix=APP_")).out).toMatch(/APP_LD_PRELOAD ?=/);
+    expect((await get("-allow-variable=LD_PRELOAD")).out).toMatch(/LD_PRELOAD ?=/);
   });
 
   it("runs nothing without all of the secrets", async () => {

@@ -29,6 +29,34 @@ const sent = async (args: readonly string[], options = {}) => {
   return harness.seen.at(-1)?.body ?? err;
 };
 
+describe("a line break at the end of a value", () => {
+  it.each(["Tulip-42\n", "Tulip-42\r\n\r\n", "Tulip-42 "])(
+    "is sent with a warning, from a file or a pipe with %j",
+    async (input) => {
+      for (const source of [`@${file("password", input)}`, "-"]) {
+        const { err } = await write([`password=${source}`], { input });
+        expect(harness.seen.at(-1)?.body).toBe(JSON.stringify({ password: input }));
+        expect(err).toMatch(/^WARNING! The value of password ends with a line break/);
+        expect(err).not.toContain("Tulip");
+      }
+    },
+  );
+
+  it("is usual after several words or lines, and after JSON", async () => {
+    const args = [
+      `a=@${file("pem", "first\nlast\n")}`,
+      `b=@${file("number", "1\n")}`,
+      "-json=b",
+      `c=@${file("key", "ssh-ed25519 AAAA ann\n")}`,
+    ];
+    expect(await write(args)).toMatchObject({ code: 0, err: "" });
+  });
+});
+
+it("warns of a value from an empty file", async () => {
+  expect((await write([`password=@${file("empty", "")}`])).err).toBe("WARNING! The value of password is empty.\n");
+});
+
 describe("a dash for a secret", () => {
   const typed = { inputIsTerminal: true, typed: "Tulip-42", input: "Tulip-42\n" };
 

@@ -9,6 +9,7 @@ import { parseExactly } from "@strongroom/json/exact";
 import { asError, utf8 } from "@strongroom/runtime";
 import { looksLikeEnvFile, parseEnvFile, preambleOf } from "@strongroom/variables";
 import { LocalError } from "../errors.ts";
+import { requireUnchanged } from "./changed-arguments.ts";
 import type { Context } from "./context.ts";
 import { readInputSecret, readInputText, readText, textOf } from "./text-input.ts";
 
@@ -74,7 +75,10 @@ function isWhole(argument: string): boolean {
 
 async function readValue(context: Context, key: string, given: string): Promise<string> {
   if (given === "-") return readInputSecret(context, `the value of ${key}`, BINARY_ADVICE);
-  if (!given.startsWith("@")) return given === "\\-" || given.startsWith("\\@") ? given.slice(1) : given;
+  if (!given.startsWith("@")) {
+    requireUnchanged(context, { name: key, value: given });
+    return given === "\\-" || given.startsWith("\\@") ? given.slice(1) : given;
+  }
   const file = given.slice(1);
   let bytes: Uint8Array;
   try {

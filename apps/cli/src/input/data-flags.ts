@@ -4,7 +4,7 @@ import { parseExactly } from "@strongroom/json/exact";
 import { utf8 } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
-import { dataArguments, dataMembers, jsonOf, warnOfHistory } from "./data-arguments.ts";
+import { dataArguments, dataMembers, jsonOf, type Members, warnOfHistory } from "./data-arguments.ts";
 import type { FlagValues } from "./flags.ts";
 
 export const DATA_FLAGS = {
@@ -20,13 +20,18 @@ export const DATA_FLAGS = {
   },
 } as const;
 
+/** An argument whose value comes from a file or from standard input. */
+const READ_VALUE = /^([^=]+)=(?:@|-$)/;
+
 /** Returns the JSON text of the data, or undefined if the command line gives none. Throws `LocalError`. */
 export async function givenData(
   context: Context,
   args: readonly string[],
   { ask, json }: FlagValues<typeof DATA_FLAGS>,
 ): Promise<string | undefined> {
-  if (ask.length === 0 && json.length === 0) return args.length === 0 ? undefined : dataArguments(context, args);
+  const hasFlags = ask.length > 0 || json.length > 0;
+  if (!hasFlags && !args.some((argument) => READ_VALUE.test(argument)))
+    return args.length === 0 ? undefined : dataArguments(context, args);
   const members = new Map(await dataMembers(context, args));
   warnOfHistory(context, args);
   for (const key of new Set(ask)) {
@@ -34,7 +39,24 @@ export async function givenData(
     members.set(key, await askedValue(context, key, json.includes(key)));
   }
   for (const key of new Set(json)) members.set(key, await parsedValue(key, members.get(key)));
+  warnOfReadValues(context, args, members);
   return jsonOf(members);
+}
+
+/** Editors, `echo` and PowerShell end a line, which makes a password another one. A longer text, such as a public key, keeps its meaning. */
+function warnOfReadValues({ terminal }: Context, args: readonly string[], members: Members): void {
+  for (const key of new Set(args.flatMap((argument) => READ_VALUE.exec(argument)?.[1] ?? []))) {
+    const value = members.get(key);
+    if (typeof value !== "string") continue;
+    const word = value.trimEnd();
+    // A failed export leaves an empty file.
+    if (value === "") terminal.error(`WARNING! The value of ${key} is empty.\n`);
+    else if (word !== value && !/\s/.test(word)) {
+      terminal.error(
+        `WARNING! The value of ${key} ends with a line break or a space, which is sent too. To leave it out, use -ask=${key}, printf %s, or PowerShell's Set-Content -NoNewline.\n`,
+      );
+    }
+  }
 }
 
 async function askedValue({ terminal }: Context, key: string, isJson: boolean): Promise<string> {

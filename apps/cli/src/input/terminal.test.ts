@@ -1,6 +1,7 @@
 import { PassThrough } from "node:stream";
-import { describe, expect, it } from "vitest";
-import { nextLine, promptOn } from "./terminal.ts";
+import { VirtualTime } from "@strongroom/runtime/testing";
+import { describe, expect, it, vi } from "vitest";
+import { nextLine, promptOn, promptOnPipe } from "./terminal.ts";
 
 /** Terminal input that records whether it echoes. */
 class FakeInput extends PassThrough {
@@ -75,4 +76,19 @@ it("answers each prompt with the next line of a pipe", async () => {
   input.write("first\r\n\nthi");
   input.end("rd\nlast");
   for (const line of ["first", "", "third", "last", undefined]) expect(await nextLine(input)).toBe(line);
+});
+
+it("prompts at a pipe only if its line is late, and does not promise to hide it", async () => {
+  using shown = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  const [input, time] = [new PassThrough(), new VirtualTime()];
+  const ask = () => promptOnPipe(input, "Password (will be hidden): ", time);
+  input.write("ready\n");
+  expect(await ask()).toBe("ready");
+  time.advance(5000);
+  expect(shown).not.toHaveBeenCalled();
+  const answer = ask();
+  time.advance(5000);
+  expect(shown.mock.calls).toEqual([["Standard input is no terminal, so what you type may be shown.\nPassword: "]]);
+  input.write("typed\n");
+  expect(await answer).toBe("typed");
 });

@@ -1,10 +1,13 @@
 /** Standard input, output and error, and a prompt that hides its input. */
 
+import { isAscii } from "node:buffer";
 import { fstatSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import type { ReadStream } from "node:tty";
-import { untilEndOfInput } from "@strongroom/os";
+import { foreignCodePage, mayHaveLostCharacters, SYSTEM, untilEndOfInput } from "@strongroom/os";
+import type { Timers } from "@strongroom/runtime";
+import { nodeTimers } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";
 import { TypedLine } from "./typed-line.ts";
 
@@ -18,6 +21,8 @@ export interface Terminal {
   readonly interactive: boolean;
   /** True if standard output is a regular file. */
   readonly outputIsFile?: boolean;
+  /** True if the reader of standard output may not decode it as UTF-8, so that formats with escapes keep to ASCII. */
+  readonly prefersAscii?: boolean;
   readonly inputIsTerminal?: boolean;
   /** Returns standard input as it arrives, whatever its size. */
   inputBytes(): AsyncIterable<Uint8Array>;
@@ -29,19 +34,30 @@ export interface Terminal {
   readonly ask?: ((question: string) => Promise<string | undefined>) | undefined;
 }
 
+export const LOST_CHARACTERS =
+  "WARNING! If PowerShell 5 has written this pipe, it has turned all but ASCII into ?. For such text, use a file or a prompt.\n";
+
 const INPUT_BYTES_MAX = 32 * 1024 * 1024;
+const PIPE_PROMPT_MS = 1000;
 const CONTROL_C = "\u0003";
 const CONTROL_D = "\u0004";
 
 export function processTerminal(): Terminal {
+  const prefersAscii = SYSTEM === "windows" && process.stdout.isTTY !== true;
+  const checkOutput = prefersAscii ? codePageCheck() : undefined;
   return {
-    out: (text, onFailure) => void process.stdout.write(text, (error) => error && onFailure?.()),
+    out(text, onFailure) {
+      checkOutput?.(Buffer.from(text));
+      process.stdout.write(text, (error) => error && onFailure?.());
+    },
     outBytes: (bytes) =>
       new Promise((resolve, reject) => {
+        checkOutput?.(bytes);
         process.stdout.write(bytes, (error) => (error ? reject(error) : resolve()));
       }),
     error: (text) => void process.stderr.write(text),
     interactive: process.stdout.isTTY === true,
+    prefersAscii,
     get outputIsFile() {
       return fstatSync(process.stdout.fd).isFile();
     },
@@ -62,9 +78,41 @@ export function processTerminal(): Terminal {
       }
       return Buffer.concat(chunks);
     },
-    promptHidden: async (question) =>
-      process.stdin.isTTY ? promptOn(process.stdin, question) : ((await nextLine(process.stdin)) ?? ""),
+    promptHidden: (question) =>
+      process.stdin.isTTY ? promptOn(process.stdin, question) : promptOnPipe(process.stdin, question),
   };
+}
+
+/** Returns a function that warns once of output that PowerShell would change. It gives a program a pipe also for `>`. */
+function codePageCheck(): (bytes: Uint8Array) => void {
+  let isChecked = false;
+  return (bytes) => {
+    if (isChecked || isAscii(bytes)) return;
+    isChecked = true;
+    const codePage = foreignCodePage(process.env);
+    if (codePage === undefined || fstatSync(process.stdout.fd).isFile()) return;
+    process.stderr.write(
+      `WARNING! The output is not all ASCII, and PowerShell changes it by reading it in code page ${codePage}. For text, first run: [Console]::OutputEncoding = [Text.UTF8Encoding]::new()\n`,
+    );
+  };
+}
+
+/**
+ * Reads the next line of a pipe. A script has it ready, and gets no prompt. A person may wait behind the pipe, as in Git Bash
+ * without a pseudo console.
+ */
+export async function promptOnPipe(
+  input: Readable,
+  question: string,
+  timers: Pick<Timers, "after"> = nodeTimers,
+): Promise<string> {
+  const shown = question.replace(" (will be hidden)", "");
+  const cancel = timers.after(PIPE_PROMPT_MS, () =>
+    process.stderr.write(`Standard input is no terminal, so what you type may be shown.\n${shown}`),
+  );
+  const line = (await nextLine(input).finally(cancel)) ?? "";
+  if (mayHaveLostCharacters(process.env, `${line}\r\n`)) process.stderr.write(LOST_CHARACTERS);
+  return line;
 }
 
 /** Returns `terminal` with some members replaced. A copy would run its getters, which open standard input. */

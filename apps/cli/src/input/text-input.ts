@@ -1,10 +1,11 @@
 /** Text that a command reads from files and from standard input. */
 
 import { readFileSync } from "node:fs";
-import { END_OF_INPUT_KEYS } from "@strongroom/os";
+import { END_OF_INPUT_KEYS, mayHaveLostCharacters } from "@strongroom/os";
 import { decodeText } from "@strongroom/runtime";
 import { attempt, LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
+import { LOST_CHARACTERS } from "./terminal.ts";
 
 /** Reads a file. `what` names its role in messages, such as "the policy". Throws `LocalError`. */
 export function readText(path: string, what: string, advice?: string): string {
@@ -19,11 +20,17 @@ export function readPem(path: string, what: string): string {
 }
 
 /** Reads a document from standard input, up to its end. Throws `LocalError`. */
-export async function readInputText({ terminal }: Context, what: string, advice?: string): Promise<string> {
+export async function readInputText(
+  { terminal, environment }: Context,
+  what: string,
+  advice?: string,
+): Promise<string> {
   if (terminal.inputIsTerminal === true) {
     terminal.error(`Enter ${what}, and end with ${END_OF_INPUT_KEYS}. The text is shown.\n`);
   }
-  return textOf(await terminal.readInput(), `${what} from standard input`, advice);
+  const text = textOf(await terminal.readInput(), `${what} from standard input`, advice);
+  if (terminal.inputIsTerminal !== true && mayHaveLostCharacters(environment, text)) terminal.error(LOST_CHARACTERS);
+  return text;
 }
 
 /** Reads a secret: all bytes of a pipe, or at a terminal one hidden line without its Enter. Throws `LocalError`. */

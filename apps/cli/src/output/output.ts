@@ -6,6 +6,7 @@ import { EXIT, UndeliveredError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
 import type { Format } from "./format.ts";
+import { escapedFor, jsonText } from "./json-text.ts";
 import { withoutControls } from "./stream-output.ts";
 
 export type Row = readonly string[];
@@ -84,7 +85,7 @@ export async function print(context: Context, format: Format, printable: Printab
   if (format === "table") {
     printWarnings(context, body);
     context.terminal.out(text?.() ?? keyValueTable(fields));
-  } else context.terminal.out(await serialized(format === "raw" ? "json" : format, body));
+  } else context.terminal.out(await serialized(context, format === "raw" ? "json" : format, body));
   return EXIT.ok;
 }
 
@@ -136,11 +137,11 @@ async function printField(
       body,
     );
   }
-  if (format === "json" || format === "yaml") context.terminal.out(await serialized(format, value));
+  if (format === "json" || format === "yaml") context.terminal.out(await serialized(context, format, value));
   else {
     // Lists are printed as in Vault's tool, objects as JSON, so that other programs can parse them.
     const isObject = typeof value === "object" && !Array.isArray(value) && exactSource(value) === undefined;
-    const text = isObject ? JSON.stringify(value) : display(value);
+    const text = isObject ? escapedFor(context.terminal, JSON.stringify(value)) : display(value);
     // A line end follows only on a terminal; a pipe receives the exact value.
     context.terminal.out(context.terminal.interactive ? `${text}\n` : text);
   }
@@ -151,7 +152,7 @@ export async function printKeys(context: Context, format: Format, body: ApiBody)
   if (body.wrap_info != null) return print(context, format, { body });
   const keys = Array.isArray(body.data?.["keys"]) ? body.data["keys"].map(String) : [];
   const rows = keys.map((key) => [key]);
-  if (format === "json" || format === "yaml") context.terminal.out(await serialized(format, keys));
+  if (format === "json" || format === "yaml") context.terminal.out(await serialized(context, format, keys));
   else context.terminal.out(format === "raw" ? keys.map((key) => `${key}\n`).join("") : table(["Keys"], rows));
   return EXIT.ok;
 }
@@ -168,8 +169,8 @@ export async function printDetailedKeys(context: Context, format: Format, body: 
 }
 
 /** Loads the package for YAML, a twentieth of the time that a command takes, only for those that print it. */
-async function serialized(format: "json" | "yaml", value: unknown): Promise<string> {
-  return format === "json" ? `${JSON.stringify(value, undefined, 2)}\n` : (await import("./yaml.ts")).yaml(value);
+async function serialized({ terminal }: Context, format: "json" | "yaml", value: unknown): Promise<string> {
+  return format === "json" ? jsonText(terminal, value) : (await import("./yaml.ts")).yaml(value);
 }
 
 function pad(cell: string, width: number): string {

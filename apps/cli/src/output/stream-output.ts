@@ -6,6 +6,7 @@ import type { Context } from "../input/context.ts";
 import type { FlagsOf } from "../input/flags.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { FORMAT_FLAG, formatFrom } from "./format.ts";
+import { escapedFor, unitEscape } from "./json-text.ts";
 
 export const STREAM_FORMAT_FLAG: FlagsOf<"format", "string"> = {
   format: {
@@ -49,14 +50,12 @@ export class StreamOutput {
 
   /** Resolves when the reader has the line. Escapes control characters, since other clients chose the text. */
   line(text: string): Promise<void> {
-    return this.#terminal.outBytes(utf8(`${text.replaceAll(/\p{Cc}/gu, withoutControls)}\n`));
+    const escaped = escapedFor(this.#terminal, text.replaceAll(/\p{Cc}/gu, withoutControls));
+    return this.#terminal.outBytes(utf8(`${escaped}\n`));
   }
 }
 
 /** Escapes the characters that command a terminal, break a line or change the direction of text, as JSON would. */
 export function withoutControls(text: string): string {
-  return text.replaceAll(
-    /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu,
-    (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return text.replaceAll(/[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu, unitEscape);
 }

@@ -5,6 +5,7 @@
 
 import { exactSource } from "@strongroom/json/exact";
 import { type ScalarTag, stringify } from "yaml";
+import { unitEscape } from "./json-text.ts";
 
 /** Strings that the `yaml` package leaves unquoted although one of the versions rejects or converts them. */
 const QUOTED = /^(?:0o[0-7]+|=|<<|[^\n\t]*\t[^\n]*)$|[\p{Cc}--[\t\n]]|[\p{Zl}\p{Zp}\p{Cs}\ufeff\ufffe\uffff]/v;
@@ -33,8 +34,7 @@ const QUOTED_STRING: ScalarTag = {
   identify: (value) => typeof value === "string" && QUOTED.test(value),
   test: NOTHING,
   resolve: String,
-  stringify: ({ value }) =>
-    JSON.stringify(value).replace(ESCAPED, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`),
+  stringify: ({ value }) => JSON.stringify(value).replace(ESCAPED, unitEscape),
 };
 
 /** Version 1.1 requires a fraction and a signed exponent. */

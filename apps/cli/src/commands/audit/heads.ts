@@ -2,6 +2,7 @@ import { type AuditHeads, parseHeads } from "@strongroom/audit/auditor";
 import { EXIT } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { jsonText } from "../../output/json-text.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
 export const auditHeads: Command = defineApiCommand({
@@ -11,7 +12,7 @@ Export the heads before you copy the files, and keep them where the nodes cannot
 
   strongroom audit heads > heads.json`,
   async run(context, { readConnection }) {
-    context.terminal.out(`${JSON.stringify(await fetchHeads(readConnection()), undefined, 2)}\n`);
+    context.terminal.out(jsonText(context.terminal, await fetchHeads(readConnection())));
     return EXIT.ok;
   },
 });

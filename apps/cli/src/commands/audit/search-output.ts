@@ -6,6 +6,7 @@ import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
 export interface SearchPrinter {
+  readonly isJson?: true;
   /** `isFirst`: no request was printed before. */
   page(requests: readonly FoundRequest[], isFirst: boolean): string;
   end(result: SearchEnd): string;
@@ -74,6 +75,7 @@ export const SEARCH_PRINTERS: ReadonlyMap<string, SearchPrinter> = new Map<strin
   [
     "json",
     {
+      isJson: true,
       page: (requests, isFirst) =>
         `${isFirst ? JSON_START : ","}\n${requests.map((found) => jsonOf({ ...found, name: undefined })).join(",\n")}`,
       end: ({ isEmpty, more, gaps, verdict, related }) =>

@@ -19,6 +19,7 @@ import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Terminal } from "../../input/terminal.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { escapedFor } from "../../output/json-text.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { whileWaiting } from "../../output/waiting-line.ts";
@@ -157,6 +158,7 @@ async function printPages(
   limit: number,
 ): Promise<SearchEnd & { readonly isUnknown: boolean }> {
   const named = new Map<string, SearchGap>();
+  const write = (text: string) => terminal.outBytes(utf8(printer.isJson ? escapedFor(terminal, text) : text));
   let [count, after, more] = [0, "", true];
   let found: Pick<SearchEnd, "related"> = {};
   const result = (): SearchEnd => {
@@ -171,11 +173,11 @@ async function printPages(
     const last = page.requests.at(-1);
     more = page.more && last !== undefined;
     if (last === undefined) break;
-    await terminal.outBytes(utf8(printer.page(page.requests, count === 0)));
+    await write(printer.page(page.requests, count === 0));
     count += page.requests.length;
     after = positionOf(last);
   }
-  await terminal.outBytes(utf8(printer.end(result())));
+  await write(printer.end(result()));
   if (more) terminal.error(`More requests match than -limit=${limit} shows.\n`);
   return { ...result(), isUnknown: false };
 }

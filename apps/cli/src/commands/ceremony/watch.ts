@@ -2,6 +2,7 @@ import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { followCeremony } from "../../http/ceremony.ts";
 import type { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
+import { escapedFor } from "../../output/json-text.ts";
 import { showLive } from "../../output/live-view.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
@@ -22,7 +23,7 @@ With -format=json it prints one object a line. Exit codes: 0 if the ceremony com
     }
     let state = "";
     for await (const ceremony of states) {
-      context.terminal.out(`${JSON.stringify(ceremony)}\n`);
+      context.terminal.out(`${escapedFor(context.terminal, JSON.stringify(ceremony))}\n`);
       state = ceremony.state;
     }
     return state === "complete" ? EXIT.ok : EXIT.remote;

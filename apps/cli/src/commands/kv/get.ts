@@ -1,4 +1,12 @@
-import { envLines, folderVariables, loadsCodeInShell, shellLines, variablesOf } from "@strongroom/variables";
+import {
+  envLines,
+  folderVariables,
+  loadsCodeInShell,
+  loadsCodeOnWindows,
+  powerShellLines,
+  shellLines,
+  variablesOf,
+} from "@strongroom/variables";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { endpoint, holdsSecrets, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { readSecrets } from "../../http/kv-secret.ts";
@@ -11,7 +19,13 @@ import { printSecret } from "../../output/secret-output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
-type Lines = (variables: ReadonlyMap<string, string>) => string;
+/** A format that prints the data as variables. */
+interface Lines {
+  readonly text: (variables: ReadonlyMap<string, string>) => string;
+  readonly loadsCode: (name: string, value: string) => boolean;
+  /** Returns the same text for all names of one variable. */
+  readonly keyOf?: (name: string) => string;
+}
 
 interface Output {
   readonly flags: {
@@ -24,28 +38,29 @@ interface Output {
   readonly lines: Lines | undefined;
 }
 
-/** Formats that print the data as variables. */
 const LINES: ReadonlyMap<string, Lines> = new Map<string, Lines>([
-  ["env", envLines],
-  ["shell", shellLines],
+  ["env", { text: envLines, loadsCode: loadsCodeInShell }],
+  ["shell", { text: shellLines, loadsCode: loadsCodeInShell }],
+  ["powershell", { text: powerShellLines, loadsCode: loadsCodeOnWindows, keyOf: (name) => name.toUpperCase() }],
 ]);
 
 export const kvGet: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Reads a secret: its newest version, or the one given with -version.
 
--format=env prints the keys as lines for a .env file, and -format=shell as export commands. For all secrets of a folder, end PATH with /. Both refuse keys such as PATH or LD_PRELOAD, which make programs run other code. If you do not trust the authors of the secret, use -prefix or -field.
+-format=env prints the keys as lines for a .env file, -format=shell as export commands, and -format=powershell as assignments. For all secrets of a folder, end PATH with /. They refuse keys such as PATH or LD_PRELOAD, which make programs run other code. If you do not trust the authors of the secret, use -prefix or -field.
 
   strongroom kv get secret/app
   strongroom kv get -mount=secret -field=password -version=3 app
   strongroom kv get -keys secret/app
   strongroom kv get -format=env secret/shop/ > .env
-  eval "$(strongroom kv get -format=shell secret/app)"`,
+  eval "$(strongroom kv get -format=shell secret/app)"
+  strongroom kv get -format=powershell secret/app | Invoke-Expression`,
   flags: {
     format: {
       ...FORMAT_FLAG.format,
       values: [...FORMAT_FLAG.format.values, ...LINES.keys()],
-      help: "Output format: table, json, yaml, raw, env or shell.",
+      help: "Output format: table, json, yaml, raw, env, shell or powershell.",
     },
     ...FIELD_FLAG,
     ...MOUNT_FLAG,
@@ -54,7 +69,7 @@ export const kvGet: Command = defineApiCommand({
     prefix: {
       kind: "string",
       value: "TEXT",
-      help: "Text before the names of variables, for the formats env and shell.",
+      help: "Text before the names of variables, for the formats env, shell and powershell.",
     },
     "allow-variable": {
       kind: "list",
@@ -66,14 +81,14 @@ export const kvGet: Command = defineApiCommand({
     const lines = flags.field === undefined ? LINES.get(flags.format ?? "") : undefined;
     const format = lines === undefined ? formatFrom(context, flags.format) : "table";
     if (lines === undefined && (flags.prefix !== undefined || flags["allow-variable"].length > 0)) {
-      throw new LocalError("-prefix and -allow-variable need -format=env or -format=shell.");
+      throw new LocalError("-prefix and -allow-variable need -format=env, shell or powershell.");
     }
     const connection = readConnection();
     const api = new ServerApi(connection);
     const target = await kvPath(api, positional[0] ?? "", flags.mount);
     if (flags.keys) {
       if (lines !== undefined || flags.field !== undefined || connection.wrapTtl !== undefined)
-        throw new LocalError("-keys does not go with -field, -wrap-ttl, or the formats env and shell.");
+        throw new LocalError("-keys does not go with -field, -wrap-ttl, or the formats env, shell and powershell.");
       const keys = await readKeys(api, target, flags.version);
       return printKeys(context, format, { data: { keys: format === "table" ? keys.map(withoutControls) : keys } });
     }
@@ -81,7 +96,12 @@ export const kvGet: Command = defineApiCommand({
       if ((flags.version ?? connection.wrapTtl ?? connection.preview) !== undefined)
         throw new LocalError("-version, -wrap-ttl and the -output options need one secret, not a folder.");
       const folder = { ...target, name: target.name.replace(/(?<=[^/])$/, "/") };
-      return printLines(context, lines, folderVariables(await readSecrets(api, folder), flags), flags);
+      return printLines(
+        context,
+        lines,
+        folderVariables(await readSecrets(api, folder), { ...flags, keyOf: lines.keyOf }),
+        flags,
+      );
     }
     return (target.versioned ? printVersioned : printPlain)(context, api, target, { flags, format, lines });
   },
@@ -100,7 +120,8 @@ async function printPlain(
   if (plain.status === 404) throw await secretNotFound(api, target, plain);
   const body = plain.json ?? {};
   if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
-  if (lines !== undefined) return printLines(context, lines, variablesOf(body.data ?? {}, flags), flags);
+  if (lines !== undefined)
+    return printLines(context, lines, variablesOf(body.data ?? {}, { ...flags, keyOf: lines.keyOf }), flags);
   const table = () => dataText(body.data ?? {});
   return print(context, format, { body, table }, flags.field);
 }
@@ -121,7 +142,8 @@ async function printVersioned(
   if (response.status === 404 && metadata === undefined) throw await secretNotFound(api, target, response);
   if (data == null && (flags.field !== undefined || lines !== undefined))
     throw new RemoteError(`No data found at ${nameOf(target)}`, 404);
-  if (lines !== undefined) return printLines(context, lines, variablesOf(data ?? {}, flags), flags);
+  if (lines !== undefined)
+    return printLines(context, lines, variablesOf(data ?? {}, { ...flags, keyOf: lines.keyOf }), flags);
   // The response for a deleted version contains its metadata.
   const table = () =>
     `== Secret Path ==\n${nameOf(target)}\n\n====== Metadata ======\n${keyValueTable(metadata ?? {})}${data == null ? "" : `\n${dataText(data)}`}`;
@@ -150,11 +172,11 @@ function printLines(
   { "allow-variable": allowed }: { readonly "allow-variable": readonly string[] },
 ): number {
   for (const [name, value] of variables) {
-    if (!loadsCodeInShell(name, value) || allowed.includes(name)) continue;
+    if (!lines.loadsCode(name, value) || allowed.includes(name)) continue;
     throw new LocalError(
       `The secret has a key for ${name}, which can make programs run other code. Use -prefix, or accept it with -allow-variable=${name}.`,
     );
   }
-  context.terminal.out(lines(variables));
+  context.terminal.out(lines.text(variables));
   return EXIT.ok;
 }

@@ -26,6 +26,7 @@ import { readText } from "../../input/text-input.ts";
 import { type ClusterValues, clusterValues } from "../../leaks/cluster-values.ts";
 import { findingsTable, omissionLines, summaryLine } from "../../leaks/findings-text.ts";
 import { counted } from "../../output/counted.ts";
+import { jsonText } from "../../output/json-text.ts";
 import { ProgressBar } from "../../output/progress-bar.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 
@@ -124,7 +125,7 @@ Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if 
     const findings = newBaseline === undefined || isIncomplete ? unaccepted : [];
     terminal.error(omissionLines(scan));
     if (format === "table") terminal.out(findingsTable(findings) + summaryLine(scan, findings));
-    else terminal.out(`${JSON.stringify((format === "json" ? reportOf : sarifOf)(scan, findings), undefined, 2)}\n`);
+    else terminal.out(jsonText(terminal, (format === "json" ? reportOf : sarifOf)(scan, findings)));
     if (newBaseline !== undefined && isIncomplete)
       throw new LocalError("The scan is incomplete, so no baseline was written.");
     return EXIT_OF[scanVerdict(scan, findings).answer];
