@@ -123,7 +123,9 @@ describe("a release on the real controllers", () => {
   });
 
   it("names the set-up in the notes of an upgrade, which may correct a release that never ran", async () => {
-    expect(await helm("upgrade", "--reuse-values", "--dry-run")).toMatch(/never been set up.*\s+strongroom kubernetes init /);
+    expect(await helm("upgrade", "--reuse-values", "--dry-run")).toMatch(
+      /never been set up.*\s+strongroom kubernetes init /,
+    );
   });
 
   it("gets the audit volume exactly as the chart renders it, so that the pods restart only once", async () => {
@@ -160,5 +162,19 @@ describe("a release on the real controllers", () => {
         "audit-strongroom-0 audit-strongroom-1 audit-strongroom-2",
       ),
     );
+  });
+
+  it("has an admission policy that refuses fewer replicas, and warns that a rollout restarts nothing", async () => {
+    await upgrade("server.ha.admissionPolicy=true");
+    const kubectl = (command: string) => shell(`kubectl -n ${NAMESPACE} --warnings-as-errors ${command}`);
+    await eventually(() =>
+      expect(kubectl("scale sts/strongroom --replicas=2 --dry-run=server")).rejects.toThrow("Fewer replicas"),
+    );
+    await eventually(() =>
+      expect(kubectl("rollout restart sts/strongroom")).rejects.toThrow(
+        "To restart them, run: strongroom kubernetes restart",
+      ),
+    );
+    await kubectl("label sts/strongroom team=security");
   });
 });
