@@ -16,6 +16,7 @@ export const PREVIOUS_RELEASE = { name: "0.7.0", clusterVersion: 12 } as const;
  * an entry. An entry goes, with its checks, once the previous release has reached its version.
  */
 export const VERSION_OF = {
+  administrators: 13,
   appliedWrites: 13,
   changeLog: 13,
   ownAliases: 13,

@@ -43,6 +43,7 @@ import { unreportedReadersPath } from "./consumers/unreported-readers.ts";
 import { expiringPath } from "./expiring/expiring.ts";
 import { standingPaths } from "./expiring/standing.ts";
 import { groupMembersPath } from "./groups/group-members.ts";
+import { administratorsPath } from "./identity/administrators.ts";
 import { identityPaths } from "./identity/identity-backend.ts";
 import { mfaValidatePath } from "./identity/mfa-validate.ts";
 import { completeImportPaths } from "./import/complete-import.ts";
@@ -160,6 +161,7 @@ import { wrapPath } from "./wrapping/wrap.ts";
 
 /** Endpoints that concern the whole cluster. Only the root namespace has them. */
 const SYSTEM_PATHS = [
+  administratorsPath,
   auditPath,
   auditDevicePath,
   auditHashPath,

@@ -79,6 +79,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
   "It operates the cluster, and gives no client access.": [
     "auth/approle/tidy/secret-id",
     "auth/token/tidy",
+    "sys/administrators",
     "sys/audit/*path",
     "sys/bridge/sync",
     "sys/config/reload/:subsystem",

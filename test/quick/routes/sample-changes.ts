@@ -107,6 +107,7 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "auth/approle/role/:role_name/policies": { policies: ["a"] },
   "auth/userpass/users/:username/policies": { policies: ["a"] },
   "sys/audit/*path": { type: "file", options: { file_path: "discard" } },
+  "sys/administrators": { group_id: "" },
   "sys/audit-hash/*path": TEXT,
   "sys/auth/*path": { path: "other", type: "approle" },
   "sys/mounts/*path": { path: "other", type: "kv" },

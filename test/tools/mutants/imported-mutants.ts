@@ -11,6 +11,25 @@ export const MOVED_MUTANTS: readonly Mutant[] = [
     ["moved-older-snapshot", "an older snapshot is accepted", "snapshotIndex < newest", "false"],
     ["moved-forgotten-end", "a token that was revoked here comes again", "if (!hasEndedHere) "],
   ]),
+  ...mutantsOf({ file: `${CORE}/pipeline/administrator-guard.ts`, test: "test/quick/logins/administrators.test.ts" }, [
+    [
+      "administrators-user",
+      "a helpdesk deletes an administrator",
+      "if (before !== undefined) await refuseFor(before.alias);",
+    ],
+    [
+      "administrators-state",
+      "a helpdesk joins the administrators",
+      "await administratorLogins(attempt), before",
+      "before, before",
+    ],
+    [
+      "administrators-policy",
+      "a helpdesk takes the administrators' policy",
+      "if (givesPolicies) refuse",
+      "if (false) refuse",
+    ],
+  ]),
   ...mutantsOf({ file: `${CORE}/import/imported-tokens.ts`, test: TOKENS }, [
     ["moved-offboarded", "a later token of an offboarded client comes", "{ ...entry, creationTimeMs: 0 }", "entry"],
   ]),

@@ -6,7 +6,7 @@ import { PASSWORD_LOGIN } from "@strongroom/workflows/invitation";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { invitationPath, invite } from "../people/invitation.ts";
-import { read, write } from "./cluster-calls.ts";
+import { patiently, read, write } from "./cluster-calls.ts";
 import type { Administrator } from "./plan.ts";
 
 const POLICY_NAME = ADMINISTRATOR_NAMES.policy;
@@ -44,7 +44,18 @@ export async function createAdministrator(
   const group = await read(api, GROUP_PATH);
   const members = new Set([...((group?.["member_entity_ids"] ?? []) as readonly string[]), entityId]);
   await write(api, GROUP_PATH, { ...(group ? {} : { policies: [POLICY_NAME] }), member_entity_ids: [...members] });
+  await guard(api);
   return `${edited}${text}`;
+}
+
+/** Keeps other clients from changing the group's logins. A server of the last release cannot. */
+async function guard(api: ServerApi): Promise<void> {
+  const body = JSON.stringify({ group_id: (await read(api, GROUP_PATH))?.["id"] });
+  // A new cluster raises its version a second after its start.
+  await patiently("the cluster's version", async () => {
+    const { status } = await api.call({ method: "POST", path: "sys/administrators", body }, [400, 404]);
+    return status === 400 ? undefined : true;
+  });
 }
 
 /** Also proves the login, which creates the entity, before the root token is given up. */

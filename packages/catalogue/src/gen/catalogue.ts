@@ -3,6 +3,7 @@ import type { Catalogue } from "../entries.ts";
 
 export const CATALOGUE: Catalogue = [
   {"category":"system","type":"sys/","routes":[
+    {"pattern":"administrators","operations":["read","update"],"effects":{"update":{"class":"access"}}},
     {"pattern":"audit","operations":["read"]},
     {"pattern":"audit/*path","operations":["update","delete"],"object":{"noun":"audit device","list":"audit"},"fields":{"description":{"restricts":false},"local":{"lacking":"no-effect"}},"required":["type"],"effects":{"update":{"class":"access"},"delete":{"class":"access"}},"trash":{},"rootOnly":true},
     {"pattern":"audit-hash/*path","operations":["update"]},

@@ -1,5 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
+export { administratorsGroup, nameAdministrators, requireRankFor } from "./administrators.ts";
 export type { BindingCheck, ReportedName } from "./alias-names.ts";
 export { Bounds, boundWarning, MEMBER_LEASE_ROW, MEMBER_LEASES, secondsUntil } from "./bounds.ts";
 export { type Alias, type Entity, idsOf, spellingOf } from "./entity.ts";

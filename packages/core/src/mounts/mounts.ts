@@ -151,6 +151,12 @@ export class Mounts {
     return this.all(tx, "read").of(id);
   }
 
+  /** Works like `table`, with the transaction's own changes, which its cache lacks. */
+  changedTable(tx: Transaction): MountTable {
+    if (!this.#tableRows.isWritten(tx)) return this.table(tx, "read");
+    return new ClusterMounts(this.#tableRows.load(tx), this.#running).of(namespaceOf(tx).id);
+  }
+
   /** Works like `table`, for all namespaces. */
   all(tx: Transaction, mode: "read" | "write"): ClusterMounts {
     let cached = this.#cache.get(tx, CACHE_KEY);

@@ -15,6 +15,7 @@ import type { ResolvedRequest } from "../idempotency/answer-seal.ts";
 import { resultBytes } from "../request/result.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { afterThisUse, spendUse } from "../token/token-use.ts";
+import { watchAdministrators } from "./administrator-guard.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant, wrap } from "./answer.ts";
 import { approvedCall } from "./approved-call.ts";
@@ -127,6 +128,8 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   const call = callOf(target.match, asked);
   const need = unmetNeed(attempt, call);
   if (need !== undefined) return need;
+  const watching = state.changes ? watchAdministrators(attempt, admitted, call) : undefined;
+  const checkAdministrators = watching && (await watching);
   await NEXT_STAGE;
   const turn = meter.pacer.startStage("handler");
   if (turn !== undefined) await turn;
@@ -141,6 +144,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
     meter.pacer.endStage();
   }
   const handled = response instanceof Promise ? await meter.pacer.timed(() => response) : response;
+  if (checkAdministrators !== undefined) await checkAdministrators();
   endLogins?.();
   deletion?.finish(handled);
   const outcome = grant(attempt, admitted, handled);

@@ -1,7 +1,7 @@
 /** Creates an invitation with its user and its entity in one command, or replaces the link of one. */
 import { randomBase62 } from "@strongroom/core/common";
 import { aclPathOf, type CoreServices, type SystemContext, targetOf } from "@strongroom/core/endpoint";
-import { type Entity, newEntity } from "@strongroom/core/identity";
+import { type Entity, newEntity, requireRankFor } from "@strongroom/core/identity";
 import { AUTH_PREFIX, type Mount } from "@strongroom/core/mounts";
 import { checkApproved } from "@strongroom/core/policies";
 import { denied, formatTimestamp, invalidField, type LogicalError, refused } from "@strongroom/logical";
@@ -58,6 +58,7 @@ export async function invite(
   requireRightOnUser(services, context, `${login.mount.entry.path}users/${name}`, operation);
   if (earlier === undefined) await requireUnused(services, context, name);
   const known = earlier && reinvited(services, tx, earlier, login);
+  if (known !== undefined) requireRankFor(services.identities, tx, context.bearer, known);
   const origin = context.origin();
   const delegation = await services.standing.delegate(tx, token, origin);
   const seen = seenCutoffs(services, tx, namespace);

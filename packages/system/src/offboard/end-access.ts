@@ -1,5 +1,6 @@
 /** Ends the logins, tokens, links and webhooks of a client. Each step can be repeated. */
 import { enterNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
+import { requireRankFor } from "@strongroom/core/identity";
 import { recordSubject } from "@strongroom/core/token";
 import { asOffboarded, isOffboarded } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
@@ -43,10 +44,11 @@ export async function endLogins(run: Offboarding, target: Target): Promise<void>
   if (role !== undefined) await run.request("delete", run.report.pathOf(client.namespace, role));
 }
 
-/** Marks an entity of the transaction's namespace as offboarded, if it exists. */
+/** Marks an entity of the transaction's namespace as offboarded, if it exists. Only an administrator offboards another. */
 export function disableEntity(run: Offboarding, tx: Transaction, id: string): void {
   const { entities } = run.services.identities;
   const before = entities.surviving(tx, id);
+  if (before) requireRankFor(run.services.identities, tx, run.context.bearer, before);
   if (before && !isOffboarded(before))
     entities.save(tx, before, { ...asOffboarded(before), lastUpdateTimeMs: Math.floor(run.nowMs()) });
 }
