@@ -1,4 +1,4 @@
-/** Vault or OpenBao as the source of a complete move: one node with Raft storage on loopback, initialized and unsealed. */
+/** Vault or OpenBao as the source of a complete move: a node with Raft storage on loopback, initialized and unsealed. */
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,6 +15,14 @@ interface Options {
   readonly tls?: { readonly port: number; readonly cert: string; readonly key: string };
   /** Further keys of the configuration, in its JSON form. With a `seal`, the shares are recovery shares. */
   readonly config?: Body;
+}
+
+/** The ports of one node, and the others of its cluster. */
+interface Member {
+  readonly ports: readonly [api: number, cluster: number];
+  readonly others: readonly number[];
+  /** The node that it joins. */
+  readonly leader: RaftPeer | undefined;
 }
 
 export class RaftPeer {
@@ -34,10 +42,35 @@ export class RaftPeer {
     this.configFile = configFile;
   }
 
-  static async start(home: string, peer: Peer, { reaches = [], config = {}, tls }: Options = {}): Promise<RaftPeer> {
+  /** Returns voters, of which the first is active and has the shares. */
+  static async startCluster(home: string, peer: Peer, size: number): Promise<readonly RaftPeer[]> {
+    const all: Member["ports"][] = [];
+    while (all.length < size) all.push([await freePort(), await freePort()]);
+    const nodes: RaftPeer[] = [];
+    try {
+      for (const ports of all) {
+        const others = all.filter((each) => each !== ports).flat();
+        nodes.push(await RaftPeer.start(home, peer, {}, { ports, others, leader: nodes[0] }));
+        if (nodes.length === 1)
+          await nodes[0]?.ask("POST", "sys/storage/raft/autopilot/configuration", { server_stabilization_time: "1s" });
+      }
+      const allVote = async (): Promise<boolean> => {
+        const state = await nodes[0]?.ask<{ voters: string[] }>("GET", "sys/storage/raft/autopilot/state");
+        return state?.voters.length === size;
+      };
+      await until(allVote, { timeoutMs: SERVICE_START_MS });
+    } catch (error) {
+      await Promise.all(nodes.map((node) => node.close()));
+      throw error;
+    }
+    return nodes;
+  }
+
+  static async start(home: string, peer: Peer, options: Options = {}, member?: Member): Promise<RaftPeer> {
+    const { reaches = [], config = {}, tls } = options;
     const folder = mkdtempSync(join(home, "raft-"));
     const [data, configFile] = [join(folder, "data"), join(folder, "config.json")];
-    const [port, clusterPort] = [await freePort(), await freePort()];
+    const [port, clusterPort] = member?.ports ?? [await freePort(), await freePort()];
     const tcp = { address: `127.0.0.1:${port}`, cluster_address: `127.0.0.1:${clusterPort}`, tls_disable: true };
     const listener: Body[] = [{ tcp }];
     if (tls !== undefined) {
@@ -47,7 +80,7 @@ export class RaftPeer {
       listener.push({ tcp: { ...addresses, tls_cert_file: pem, tls_key_file: pem } });
     }
     const settings = {
-      storage: { raft: { path: data, node_id: "old", performance_multiplier: "1" } },
+      storage: { raft: { path: data, node_id: member?.leader ? `old-${port}` : "old", performance_multiplier: "1" } },
       listener,
       api_addr: `http://${tcp.address}`,
       cluster_addr: `https://${tcp.cluster_address}`,
@@ -56,14 +89,15 @@ export class RaftPeer {
     };
     mkdirSync(data);
     writeFileSync(configFile, JSON.stringify(settings));
+    const ports = { serves: member?.ports ?? (tls ? [port, tls.port] : [port]), reaches: member?.others ?? reaches };
     const close = await startProgram(
-      [...peerCommand(peer, { serves: tls ? [port, tls.port] : [port], reaches }), "server", `-config=${configFile}`],
+      [...peerCommand(peer, ports), "server", `-config=${configFile}`],
       (output) => assert.match(output, /server started!/),
       { ...CHILD_ENVIRONMENT, HOME: folder, AWS_EC2_METADATA_DISABLED: "true" },
     );
     const server = new RaftPeer(close, port, configFile);
     try {
-      await server.#initialize("seal" in config);
+      await (member?.leader ? server.#join(member.leader) : server.#initialize("seal" in config));
     } catch (error) {
       await close();
       throw error;
@@ -100,6 +134,11 @@ export class RaftPeer {
       { id: this.rootToken, policies: ["root"] },
       String(made["root_token"]),
     );
+  }
+
+  async #join({ address, shares }: RaftPeer): Promise<void> {
+    await this.send("PUT", "sys/storage/raft/join", { leader_api_addr: address }, "");
+    for (const key of shares.slice(0, 2)) await this.send("PUT", "sys/unseal", { key }, "");
   }
 
   async #fetch(method: string, path: string, body: Body | undefined, token: string): Promise<Response> {

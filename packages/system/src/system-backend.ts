@@ -12,6 +12,7 @@ import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
 import { auditHeadsPath } from "./audit/audit-heads.ts";
 import { auditSearchPath } from "./audit/audit-search.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
+import { auditTestPath } from "./audit/audit-test.ts";
 import { importedSaltPath } from "./audit/imported-salts.ts";
 import { holdNamePaths } from "./backup/hold-names.ts";
 import { holdRecordPaths } from "./backup/hold-records.ts";
@@ -164,6 +165,7 @@ const SYSTEM_PATHS = [
   administratorsPath,
   auditPath,
   auditDevicePath,
+  auditTestPath,
   auditHashPath,
   importedSaltPath,
   auditHeaderPath,

@@ -109,6 +109,7 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "sys/audit/*path": { type: "file", options: { file_path: "discard" } },
   "sys/administrators": { group_id: "" },
   "sys/audit-hash/*path": TEXT,
+  "sys/audit-test": { file_path: "discard" },
   "sys/auth/*path": { path: "other", type: "approle" },
   "sys/mounts/*path": { path: "other", type: "kv" },
   "sys/key-search": { folder: "secret/", text: "a" },

@@ -74,6 +74,20 @@ describe("the administrator of a complete move", () => {
     await expectFullAccess((await to.logIn(OWN_LOGIN, OWN)).token);
   });
 
+  it("is guarded against the source's helpdesk, also if an earlier release has set the cluster up", async () => {
+    await to.write("sys/administrators", { group_id: "" });
+    await addPerson("ann");
+    await from.write("sys/policies/acl/helpdesk", { policy: rule("auth/+/users/+/password", "update") });
+    to.refuse("read sys/administrators", 404);
+    expect(await move()).toHaveProperty("gaps", { "sys/administrators": has("Upgrade all members") });
+    to.answers.clear();
+    expect(await move()).toHaveProperty("gaps", {});
+    const { token } = await to.createToken({ policies: ["helpdesk"] });
+    const reset = (user: string) => to.write(`auth/${user}/password`, { password: "new" }, { token });
+    await reset("userpass/users/ann");
+    await expect(reset("strongroom-admins/users/admin")).rejects.toThrow("only the administrators");
+  });
+
   it("keeps its login where it is if the source does not need the path", async () => {
     await from.remove("sys/auth/userpass");
     await from.write("identity/entity", { name: "admin" });

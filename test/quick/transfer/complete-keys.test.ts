@@ -224,8 +224,8 @@ describe("a complete move of keys and passwords", () => {
     });
     expect(report).toMatchObject({ code: 2, gaps: { "pki/novelty": has("does not know this kind of row") } });
     expect(report["credentials"]).toEqual({});
+    expect(await to.read("sys/move/proof")).toMatchObject({ "transit/": has(" proven, ") });
     const { proof } = await to.read("sys/move");
-    expect(proof).toMatchObject({ mounts: expect.arrayContaining([has("transit/: ")]) });
     expect(Object.keys((proof as Body)["rotations"] as Body)).toEqual(["database/static-roles/settled"]);
   });
 

@@ -151,7 +151,7 @@ describe("a complete move of tokens, secret IDs and leases", () => {
       "ssh/ leases": [0, 1, 2],
       "ssh/ ended leases to revoke": [0, 1, 0],
     });
-    expect(report["notes"]).toEqual([has("from auth/token/create, 20m")]);
+    expect(report["notes"]).toEqual([has("from auth/token/create, 20m"), has("Root tokens do not move (2)")]);
   });
 
   it("has brought the tokens that were valid, with their limits, entities and cubbyholes", async () => {

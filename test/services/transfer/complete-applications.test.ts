@@ -196,9 +196,11 @@ describe.each(moveSources())("applications that move from %s", { timeout: 4 * SE
   });
 
   it("keeps each application running past the old expiry of its lease", async () => {
-    await (peer === "Vault 1.21.4" ? source.close() : source.ask("PUT", "sys/seal", {}));
-    const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root" };
-    expect(await runScript(exampleOf(GUIDE, {}, 1), { environment })).toContain("Switch the address");
+    const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root", VAULT_REMOTE_TOKEN: "root" };
+    const script = exampleOf(GUIDE, { "https://old-vault:8200": source.address }, 1);
+    const input = source.shares.slice(0, 2).join("\n");
+    expect(await runScript(script, { environment, input })).toContain("Switch the address");
+    expect(await source.send("GET", "sys/seal-status")).toMatchObject({ sealed: true });
     proxy.switchTo(ours);
     await allWork();
     await until(() => Date.now() > oldExpiryMs, { timeoutMs: 3 * SERVICE_START_MS });

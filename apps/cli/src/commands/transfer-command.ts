@@ -8,6 +8,7 @@ import {
   type Findings,
   foresee,
   type ImportOptions,
+  type ImportOutcome,
   type ImportPlan,
   importPlanReport,
   importReport,
@@ -28,8 +29,9 @@ import { type Advice, DEFAULT_ADVICE } from "../http/advice.ts";
 import { CONNECTION_FLAGS, type Connection, connectionFrom, parseAddresses } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
 import { fromEnvironment } from "../input/environment.ts";
-import type { FlagValues } from "../input/flags.ts";
+import type { FlagsOf, FlagValues } from "../input/flags.ts";
 import { confirm } from "../input/question.ts";
+import type { Terminal } from "../input/terminal.ts";
 import { readPem, readText } from "../input/text-input.ts";
 import { refuseValuesFile } from "../input/values-file.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
@@ -74,6 +76,11 @@ const FLAGS = {
 } as const;
 
 type Given = FlagValues<typeof FLAGS>;
+interface RemoteFlags {
+  readonly "remote-ca-cert": string | undefined;
+  readonly "remote-tls-skip-verify": boolean;
+  readonly "remote-namespace"?: string | undefined;
+}
 type Kind = "export" | "import";
 
 /** The exit code of an import after which a client has more access than at the source. */
@@ -84,7 +91,7 @@ const REMOTE = `The token for the other server is read from VAULT_REMOTE_TOKEN o
 const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
   import: `Copies all that another Vault, OpenBao or Strongroom hands out: namespaces, mounts with their roles and settings, secrets with all versions, certificates with their revocations, policies, identities, MFA, quotas, and transit keys that allow it. From a file of \`strongroom export\`, it copies what the file has. To continue after an interruption, or to bring what is new, repeat the command: it reads only the secrets that have changed.
 
-With -complete it also opens a snapshot of the source's Raft storage, on this machine, and brings what no API hands out: keys, passwords, secret IDs, deleted versions, tokens and leases. It prints the verdict and the decisions that are left, and saves the whole report in a file. The last such import runs after the source's clients are cut off. It exits with 0 if no gap is left.
+With -complete it also opens a snapshot of the source's Raft storage, on this machine, and brings what no API hands out: keys, passwords, secret IDs, deleted versions, tokens and leases. It prints the verdict and the decisions that are left, and saves the whole report in a file. \`strongroom cut-over URL\` runs the last one. It exits with 0 if no gap is left.
 
 It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles and schedules for rotate-root are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends, and names the objects that are equal but may grant more here.
 
@@ -127,6 +134,27 @@ const IMPORT_FLAGS = {
   },
 } as const;
 
+/** The flags of an import that `cut-over URL` takes. */
+export const LAST_IMPORT_FLAGS: FlagsOf<"remote-ca-cert" | "report" | "seal-config", "string"> &
+  FlagsOf<"remote-tls-skip-verify" | "root-tokens" | "yes", "switch"> &
+  FlagsOf<"accept", "list"> = {
+  "remote-ca-cert": FLAGS["remote-ca-cert"],
+  "remote-tls-skip-verify": FLAGS["remote-tls-skip-verify"],
+  "seal-config": { ...COMPLETE_FLAGS["seal-config"], help: "With a URL: as for `import -complete`." },
+  report: { ...COMPLETE_FLAGS.report, help: "With a URL: save the whole report of the import here." },
+  "root-tokens": {
+    kind: "switch",
+    help: "With a URL: bring the source's root tokens, even if the last import has not.",
+  },
+  accept: { ...IMPORT_FLAGS.accept, help: "With a URL: as for `import`. May be given more than once." },
+  yes: { kind: "switch", help: "With a URL: do not ask before deleting what the source has deleted." },
+} as const;
+
+export type LastImportFlags = FlagValues<typeof LAST_IMPORT_FLAGS> & {
+  readonly format: string | undefined;
+  readonly plan: boolean;
+};
+
 export function transferCommand(kind: Kind): Command {
   const imports = kind === "import";
   return defineCommand({
@@ -137,7 +165,7 @@ export function transferCommand(kind: Kind): Command {
       const [place = ""] = positional;
       const { rate = DEFAULT_RATE } = flags;
       if (rate < 0) throw new LocalError("Invalid -rate: give a number of requests a second, or 0 for no limit.");
-      const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
+      const progress = progressAt(context);
       const invocation = { context, kind, flags, progress };
       const connection = connectionFrom(context, flags);
       const wantsComplete = imports && isCompleteImport(flags);
@@ -150,7 +178,7 @@ export function transferCommand(kind: Kind): Command {
         const source = { api: remote, connection: other, progress };
         const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, ownRate);
         const opened = wantsComplete ? await openSource(context, flags, { ...source, root }) : undefined;
-        return importServer(invocation, root, { source: remote, target: own, complete: opened });
+        return importServer(invocation, root, { source: remote, target: own, complete: opened }, ({ code }) => code);
       }
       const misplaced = (["replace", "delete", "keep-ids", "complete", "snapshot"] as const).find(
         (name) => flags[name],
@@ -161,10 +189,47 @@ export function transferCommand(kind: Kind): Command {
       const exported = imports
         ? await new ExportFileSource(place, await fileKeys(context, kind, flags)).read(new Selection(flags.only))
         : await readForExport(own, new Selection(flags.only));
-      return runImport(invocation, { exported, source: exported.source, target: remote ?? own });
+      return (await runImport(invocation, { exported, source: exported.source, target: remote ?? own })).code;
     },
   });
 }
+
+interface LastImport {
+  readonly context: Context;
+  readonly flags: LastImportFlags;
+  readonly connection: Connection;
+  readonly source: Connection;
+}
+
+/** Runs `import -complete -delete -rate=0`, and then `next`, while the snapshot is still open. */
+export async function importForCutOver<T>(
+  { context: given, flags: own, connection, source }: LastImport,
+  next: (imported: Imported) => Promise<T>,
+): Promise<T> {
+  const unused = { only: [], recipient: [], identity: undefined, snapshot: undefined, "remote-namespace": undefined };
+  const implied = { complete: true, delete: true, replace: true, "keep-ids": true, rate: 0, format: "table" };
+  const flags = { ...own, ...unused, ...implied };
+  // Standard output belongs to the data of the cut-over.
+  const terminal: Terminal = Object.create(given.terminal, {
+    out: { value: (text: string) => given.terminal.error(text) },
+  });
+  const context = formatFrom(given, own.format) === "table" ? given : { ...given, terminal };
+  const progress = progressAt(context);
+  const target = transferApi({ ...connection, advice: OWN_ADVICE, endsWithToken: true }, 0);
+  const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, 0);
+  const api = transferApi({ ...source, endsWithToken: true }, 0, ActiveNodeApi);
+  const opened = await openSource(context, flags, { api, connection: source, progress, root });
+  const complete = { ...opened, rootTokens: own["root-tokens"] || ("as-before" as const) };
+  const invocation = { context, kind: "import", flags, progress, isLast: true } as const;
+  return importServer(invocation, root, { source: api, target, complete }, next);
+}
+
+function progressAt({ terminal }: Context): Progress {
+  return (label, total) => new ProgressBar(terminal, label, total);
+}
+
+/** The exit code of an import, and what it has done or would do. */
+type Imported = Pick<ImportOutcome, "completeImport" | "run"> & { readonly code: number };
 
 type Ends = Pick<ImportOptions, "complete" | "exported" | "source" | "target">;
 
@@ -173,8 +238,10 @@ type Planned = Report & { readonly findings: Findings };
 interface Invocation {
   readonly context: Context;
   readonly kind: Kind;
-  readonly flags: Given & FlagValues<typeof IMPORT_FLAGS>;
+  readonly flags: Omit<Given, keyof typeof CONNECTION_FLAGS> & Partial<Given> & FlagValues<typeof IMPORT_FLAGS>;
   readonly progress: Progress;
+  /** The import is part of a cut-over. */
+  readonly isLast?: true;
 }
 
 async function exportFile({ context, flags, progress }: Invocation, api: PacedApi, path: string): Promise<number> {
@@ -188,16 +255,23 @@ async function exportFile({ context, flags, progress }: Invocation, api: PacedAp
   return failed ? EXIT.remote : EXIT.ok;
 }
 
-async function importServer(invocation: Invocation, root: PacedApi, given: Ends): Promise<number> {
+async function importServer<T>(
+  invocation: Invocation,
+  root: PacedApi,
+  given: Ends,
+  next: (imported: Imported) => T | Promise<T>,
+): Promise<T> {
   try {
     if (given.complete && !invocation.flags.plan) await withdrawProof(root, given.complete.snapshot.index);
-    return await runImport(invocation, given);
+    return await next(await runImport(invocation, given));
   } finally {
     given.complete?.snapshot.close();
   }
 }
 
-async function runImport({ context, kind, flags, progress }: Invocation, given: Ends): Promise<number> {
+async function runImport(invocation: Invocation, given: Ends): Promise<Imported> {
+  const { context, kind, flags, progress } = invocation;
+  const isLast = invocation.isLast === true;
   const format = formatFrom(context, flags.format);
   const isWhole = given.complete !== undefined;
   const options = { replace: isWhole || flags.replace || flags.delete, keepIds: isWhole || flags["keep-ids"] };
@@ -213,7 +287,8 @@ async function runImport({ context, kind, flags, progress }: Invocation, given: 
     const planned = importPlanReport(plan, foreseen, table);
     if (flags.plan) {
       const report = await withOpenSettings(planned, plan, placeFlags(flags));
-      return printReport(context, flags, { ...foreseen, report, findings: report.findings });
+      const code = await printReport(context, flags, { ...foreseen, report, findings: report.findings, isLast });
+      return { ...foreseen, code };
     }
     context.terminal.out(`${planned.preview()}\n`);
   } else if (confirms || format !== "table") context.terminal.error(doomed);
@@ -222,10 +297,10 @@ async function runImport({ context, kind, flags, progress }: Invocation, given: 
   if (doomed !== "" && !flags.yes) await confirm(context.terminal, { question: "Delete these here?" });
   const outcome = await move(plan, progress);
   const { report, findings, complete, gained, failed } = importReport(plan, outcome);
-  await printReport(context, flags, { ...outcome, report, findings });
+  await printReport(context, flags, { ...outcome, report, findings, isLast });
   // Scheduled exports rely on the exit code, so what an export never contains does not change it.
-  if (kind === "export") return failed ? EXIT.remote : EXIT.ok;
-  return complete ? EXIT.ok : gained ? EXIT_ACCESS_GAINED : EXIT.remote;
+  if (kind === "export") return { ...outcome, code: failed ? EXIT.remote : EXIT.ok };
+  return { ...outcome, code: complete ? EXIT.ok : gained ? EXIT_ACCESS_GAINED : EXIT.remote };
 }
 
 /** Adds the open settings of the source, which its copies will keep. */
@@ -249,7 +324,11 @@ async function withOpenSettings(
 }
 
 /** The timeout and the retries apply to both servers. The other settings describe this one only. */
-async function remoteConnection({ context, flags }: Invocation, url: string, own: Connection): Promise<Connection> {
+export async function remoteConnection(
+  { context, flags }: { readonly context: Context; readonly flags: RemoteFlags },
+  url: string,
+  own: Connection,
+): Promise<Connection> {
   const { address, fallbacks } = parseAddresses(url);
   const ca = flags["remote-ca-cert"];
   return {
@@ -267,7 +346,7 @@ async function remoteConnection({ context, flags }: Invocation, url: string, own
   };
 }
 
-async function fileKeys({ environment, terminal }: Context, kind: Kind, flags: Given): Promise<FileKeys> {
+async function fileKeys({ environment, terminal }: Context, kind: Kind, flags: Invocation["flags"]): Promise<FileKeys> {
   if (kind === "export" && flags.recipient.length > 0) return { recipients: flags.recipient };
   if (kind === "import" && flags.identity !== undefined) {
     return { identities: readText(flags.identity, "the secret key").match(/^AGE-SECRET-KEY-\S+/gm) ?? [] };

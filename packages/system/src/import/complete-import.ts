@@ -30,6 +30,10 @@ interface Proof {
   readonly mounts: readonly string[];
   /** When the old server is due to rotate each static role, in RFC 3339, by the role's path. */
   readonly rotations: Readonly<Record<string, string>>;
+  /** One address for each voter of the old server. Absent if the command of 0.7.0 has imported. */
+  readonly voters?: readonly string[];
+  /** True once a cut-over has begun to seal the old server. */
+  readonly sealing?: boolean;
 }
 
 const PROOF_PATH = "core/move-proof";
@@ -72,7 +76,7 @@ function statePath({ namespaceKeys }: Services): SystemPath {
     },
     operations: {
       read: {
-        summary: "Show the state of the move, and what was proven.",
+        summary: "Show the state of the move, and its last snapshot.",
         handler({ transaction: tx }) {
           const move = findImport(namespaceKeys, tx);
           if (move === undefined) return { kind: "not-found" };
@@ -148,8 +152,18 @@ function proofPath({ namespaceKeys }: Services): SystemPath {
         size: "body",
         description: "When the old server is due to rotate each static role, in RFC 3339, by the role's path.",
       },
+      voters: { type: "string-slice", description: "One of the move's addresses for each voter of the old server." },
+      sealing: { type: "bool", description: "A cut-over is sealing the old server.", default: false },
     },
     operations: {
+      read: {
+        summary: "Show what the last import has proven, copied and left in each mount.",
+        handler({ transaction: tx }) {
+          const proof = PROOF.read(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH);
+          if (proof === undefined) return { kind: "not-found" };
+          return { kind: "data", data: Object.fromEntries(proof.mounts.map(countsOfMount)) };
+        },
+      },
       update: {
         summary: "Record that an import has reached its end.",
         handler({ transaction: tx, nowMs }, fields) {
@@ -166,6 +180,8 @@ function proofPath({ namespaceKeys }: Services): SystemPath {
             provenMs: Math.floor(nowMs),
             mounts: fields.get("mounts") ?? [],
             rotations,
+            voters: fields.get("voters") ?? [],
+            sealing: fields.get("sealing"),
           });
           return { kind: "empty" };
         },
@@ -211,6 +227,12 @@ function isPlainAddress(address: string): boolean {
   return url !== null && /^https?:$/.test(url.protocol) && url.href === url.origin + url.pathname;
 }
 
+/** Splits a line such as `secret/: secrets 2 proven, 0 copied, 0 left`. */
+function countsOfMount(line: string): readonly [mount: string, counts: string] {
+  const [mount = "", ...counts] = line.split("/: ");
+  return [`${mount}/`, counts.join("/: ")];
+}
+
 function describe(move: ImportRow, proof: Proof | undefined): Record<string, JsonValue> {
   return {
     id: move.id,
@@ -229,8 +251,9 @@ function describe(move: ImportRow, proof: Proof | undefined): Record<string, Jso
             snapshot_index: proof.snapshotIndex,
             snapshot_time: formatTimestamp(proof.snapshotMs),
             time: formatTimestamp(proof.provenMs),
-            mounts: proof.mounts,
             rotations: proof.rotations,
+            voters: proof.voters ?? [],
+            sealing: proof.sealing ?? false,
           },
   };
 }

@@ -10,7 +10,7 @@ import { credentialsOf } from "./credentials.ts";
 import type { Deletion } from "./deletions.ts";
 import { lostSettings } from "./find-gaps.ts";
 import type { ImportRun } from "./import-run.ts";
-import type { Findings } from "./import-summary.ts";
+import { type Findings, MAKES_ROOM } from "./import-summary.ts";
 import { LIFETIMES, unknownSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
 import type { Item } from "./kind.ts";
@@ -63,7 +63,7 @@ export function importPlanReport(
     shared.text(max) +
     effects.text(max) +
     (outcome.completeImport === undefined
-      ? listed(GAPS, reasonLines(run.gaps.open)) + listed("This cluster's administrators", plan.administrators.notices)
+      ? listed(GAPS, reasonLines(run.gaps.open)) + listed(MAKES_ROOM, plan.administrators.notices)
       : "");
   const findings = {
     plans: true,

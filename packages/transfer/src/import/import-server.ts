@@ -14,7 +14,7 @@ import { Gaps } from "./gaps.ts";
 import type { ImportRun } from "./import-run.ts";
 import { inventoryOf, mountItemPath } from "./inventory.ts";
 import { type Body, type Item, pick, put, type Stage } from "./kind.ts";
-import { makeRoom } from "./make-room.ts";
+import { makeRoom, reportUnguarded } from "./make-room.ts";
 import { ISSUERS } from "./mount-kinds.ts";
 import type { ImportOutcome } from "./outcome.ts";
 import type { ImportPlan } from "./plan.ts";
@@ -64,6 +64,7 @@ async function runStages(plan: ImportPlan, progress: Progress): Promise<ImportOu
   if (!plans) await completeImport?.open();
   await markUnfinished(plan);
   if (!plans) await makeRoom(run, plan.administrators);
+  reportUnguarded(run, plan.administrators);
   const total = run.from.items.size - itemsInStage(run, "last").length + deletions.filter(({ kept }) => !kept).length;
   const bar = progress("Copying settings", total);
   const copyStage = async (stage: Stage, copy = (item: Item): Promise<unknown> => copier.copy(item)): Promise<void> => {

@@ -1,12 +1,17 @@
 import { describe, expect, it } from "vitest";
 import type { PacedApi } from "../paced-api.ts";
 import { openMove } from "./import-state.ts";
+import { ImportRecord } from "./record.ts";
 
 const GIVEN = "https://vault:8200";
 const NODES = ["a:8201", "b:8201", "c:8201"];
 
 /** `announced` has the API address that `sys/ha-status` shows for each host. Without it, the token may not read that. */
-async function addressesOf(nodes: readonly string[], announced?: Record<string, string>): Promise<readonly string[]> {
+async function addressesOf(
+  nodes: readonly string[],
+  announced?: Record<string, string>,
+  record = new ImportRecord(undefined, ""),
+): Promise<readonly string[]> {
   const listed = Object.entries(announced ?? {}).map(([host, api_address]) => ({
     api_address,
     cluster_address: `https://${host}:8201`,
@@ -20,7 +25,7 @@ async function addressesOf(nodes: readonly string[], announced?: Record<string, 
       return {};
     },
   } as unknown as PacedApi;
-  await openMove(root, { source, target: source, clusterId: "old" }, { nodes });
+  await openMove(root, { source, target: source, clusterId: "old", record }, { nodes, voters: nodes });
   return JSON.parse(sent).addresses;
 }
 
@@ -34,6 +39,13 @@ describe("the addresses that the cut-over asks", () => {
   it("include the cluster address of a node that was down during the import", async () => {
     const announced = { a: "https://a:8200", b: "https://b:8200" };
     expect(await addressesOf(NODES, announced)).toEqual([GIVEN, announced.a, announced.b, c]);
+  });
+
+  it("keep the address of a node that was sealed since an earlier import", async () => {
+    const record = new ImportRecord(undefined, "");
+    const announced = { a: "https://a:8200", b: "https://b:8200" };
+    await addressesOf(NODES, { ...announced, c: "https://c:8200" }, record);
+    expect(await addressesOf(NODES, announced, record)).toEqual([GIVEN, announced.a, announced.b, "https://c:8200"]);
   });
 
   it("include each node if the token may not list them, or if all announce one load balancer", async () => {

@@ -7,6 +7,7 @@ import { type Body, get, pick, put } from "./kind.ts";
 interface OldCluster {
   /** The cluster addresses of its nodes in the snapshot, as `host:port`. */
   readonly nodes: readonly string[];
+  readonly voters: readonly string[];
   /** Its CA in PEM. */
   readonly caCertificate?: string | undefined;
 }
@@ -19,19 +20,22 @@ interface ListedNode {
 
 /**
  * Opens the move, or continues it. `root` calls the root namespace of the destination.
- * Throws `RemoteError` if another move is open, or if this one was cut over.
+ * Returns an address for each voter. Throws `RemoteError` if another move is open, or if this one was cut over.
  */
 export async function openMove(
   root: PacedApi,
-  { source, target, clusterId }: Pick<ImportRun, "source" | "target" | "clusterId">,
-  { nodes, caCertificate = "" }: OldCluster,
-): Promise<void> {
+  { source, target, clusterId, record }: Pick<ImportRun, "source" | "target" | "clusterId" | "record">,
+  { nodes, voters, caCertificate = "" }: OldCluster,
+): Promise<readonly string[]> {
+  const [own, addresses] = [trimEnd(source.address, "/"), await addressesOf({ source, record }, nodes)];
+  for (const [node, address] of addresses) record.rememberNode(node, address);
   await put(root, "sys/move", {
     source: `${clusterId}/${source.namespace}`,
-    addresses: [source.address, ...(await addressesOf(source, nodes))].map((address) => trimEnd(address, "/")),
+    addresses: [own, ...addresses.values()],
     ca_cert: caCertificate,
     namespace: target.namespace,
   });
+  return addresses.size === 0 ? [own] : voters.flatMap((node) => addresses.get(`https://${node}`) ?? []);
 }
 
 /** Holds up the cut-over once a later import has begun, which may die before its first write. */
@@ -44,16 +48,21 @@ export async function withdrawProof(root: PacedApi, snapshotIndex: number): Prom
 /**
  * A standby takes over from a node that is sealed, so the cut-over must ask each. `sys/ha-status` lacks the nodes that are
  * down, the token may not read it, and all nodes may announce one load balancer. Such a node is asked at its cluster address,
- * where it listens only while it is unsealed.
+ * where it listens only while it is unsealed. The key of the result is the cluster address.
  */
-async function addressesOf(source: ImportRun["source"], nodes: readonly string[]): Promise<readonly string[]> {
+async function addressesOf(
+  { source, record }: Pick<ImportRun, "source" | "record">,
+  nodes: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
   const { json } = await source.call({ method: "GET", path: "sys/ha-status", inRoot: true }, [403, 404]);
   const listed = (json?.data?.["nodes"] ?? json?.data?.["Nodes"] ?? []) as readonly ListedNode[];
   // A single node is the one that the command has reached, whatever address it announces.
-  if (nodes.length < 2 && listed.length < 2) return [];
+  if (nodes.length < 2 && listed.length < 2) return new Map();
   const sharing = Map.groupBy(listed, (node) => node.api_address);
-  const addresses = new Map(nodes.map((node) => [`https://${node}`, `https://${node}`]));
+  // A node that an interrupted cut-over has sealed is no longer listed, and shows its seal at its earlier address.
+  const unlisted = (node: string): string => (listed.length > 0 ? record.addressOfNode(node) : undefined) ?? node;
+  const addresses = new Map(nodes.map((node) => [`https://${node}`, unlisted(`https://${node}`)]));
   for (const { api_address: api = "", cluster_address: cluster = "" } of listed)
     addresses.set(cluster || api, sharing.get(api)?.length === 1 && api !== "" ? api : cluster || api);
-  return [...addresses.values()].filter((address) => address !== "");
+  return new Map([...addresses].flatMap(([node, address]) => (address === "" ? [] : [[node, trimEnd(address, "/")]])));
 }

@@ -4,8 +4,8 @@ import { command } from "./settings.ts";
 
 const GAPS_SHOWN = 5;
 const CHECKS_SHOWN = 6;
-/** Two lines of a terminal with 80 columns, after the indentation. */
-const LINE_LENGTH_MAX = 158;
+
+export const MAKES_ROOM = "What `setup` has made here";
 
 export interface Findings {
   readonly plans: boolean;
@@ -19,29 +19,37 @@ export interface Findings {
   readonly remarks: Readonly<Record<string, number>>;
 }
 
-/** Formats the summary of a complete move. With `isWhole`, no line is cut or left out. */
-export function summaryText(findings: Findings, checklist: readonly string[], isWhole: boolean): string {
+interface Surroundings {
+  /** What no storage holds. */
+  readonly checklist: readonly string[];
+  /** What clients will notice after the cut-over. */
+  readonly notes: readonly string[];
+  /** The address of the source, if the operator has still to start the cut-over. */
+  readonly source: string | undefined;
+}
+
+/** Formats the summary of a complete move. With `isWhole`, no line is left out. */
+export function summaryText(findings: Findings, { checklist, notes, source }: Surroundings, isWhole: boolean): string {
   const section = (title: string, lines: readonly string[], max: number): string =>
-    isWhole ? listed(title, lines, lines.length) : listed(title, lines.map(clipped), max, "in the whole report");
+    listed(title, lines, isWhole ? lines.length : max, "in the whole report");
   // More access is the gravest finding, so no other gap may push it off the screen.
   const gaps = [...findings.gaps].toSorted(([a], [b]) => Number(b.endsWith("/access")) - Number(a.endsWith("/access")));
   const remarks = Object.entries(findings.remarks).flatMap(([what, count]) => (count === 0 ? [] : `${count} ${what}`));
   return [
-    `${verdictOf(findings)}\n`,
+    `${verdictOf(findings, source)}\n`,
     section(`Mend each gap, or name it to \`${command("bridge", "dismiss")}\``, reasonLines(new Map(gaps)), GAPS_SHOWN),
-    listed("This cluster's administrators", findings.notices),
+    listed(MAKES_ROOM, findings.notices),
+    listed("Different after the move", notes),
     section("Not in the source's storage, so check it yourself", checklist, CHECKS_SHOWN),
     remarks.length === 0 || isWhole ? "" : `\nAlso in the whole report: ${remarks.join(", ")}.\n`,
   ].join("");
 }
 
-function verdictOf({ plans, count, gaps: { size } }: Findings): string {
+function verdictOf({ plans, count, gaps: { size } }: Findings, source: string | undefined): string {
   const [things, gaps] = [`${count} settings and secrets`, `${size || "no"} ${size > 1 ? "gaps" : "gap"}`];
   if (plans) return `The plan finds ${gaps} in ${things}.`;
   if (size > 0) return `Not ready for the cut-over: ${gaps}. ${things} are equal.`;
-  return `No gap is left. ${things} are equal at both ends.\nIf the clients are cut off, seal the old server and run \`${command("cut-over")}\`.`;
-}
-
-function clipped(line: string): string {
-  return line.length <= LINE_LENGTH_MAX ? line : `${line.slice(0, LINE_LENGTH_MAX - 1)}…`;
+  const next =
+    source === undefined ? "" : `\nTo switch, cut off the clients and run \`${command("cut-over", source)}\`.`;
+  return `No gap is left. ${things} are equal at both ends.${next}`;
 }

@@ -19,7 +19,7 @@ export interface Inventory {
   readonly unread: ReadonlyMap<string, string>;
   /** The same for what was read only to judge access. */
   readonly unknown: ReadonlyMap<string, string>;
-  readonly kvMounts: readonly KvMount[];
+  readonly kvMounts: KvMount[];
   /** The folders and single objects that were selected and read. */
   readonly covered: ReadonlySet<string>;
   /** The folders and single objects that restrict the logins of an auth method, each with its mount. */

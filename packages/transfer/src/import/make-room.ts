@@ -4,6 +4,7 @@
  */
 import { LocalError } from "@strongroom/client/commands";
 import { DEFAULT_POLICY, type PathRule } from "@strongroom/policy";
+import type { PacedApi } from "../paced-api.ts";
 import { AccessModel, policiesOf, policyPath } from "./access-model.ts";
 import { Administrators, type Ends } from "./administrators.ts";
 import { moveLogins, renameEntities, renameGroup, renamePolicy } from "./free-names.ts";
@@ -15,6 +16,7 @@ import { change, loginCommand, type Room } from "./room.ts";
 import { command } from "./settings.ts";
 import { ENFORCEMENTS } from "./system-kinds.ts";
 
+const GUARD_PATH = "sys/administrators";
 const DEFAULT_PATH = policyPath("", DEFAULT_POLICY);
 
 /** Changes both inventories as if the writes were made. Only a complete move takes the names that `setup` has chosen. */
@@ -26,6 +28,26 @@ export function planRoom(ends: Ends, { isComplete }: { readonly isComplete: bool
   const steps = [...renames, outweighDefaultPolicy, leaveDefaultPolicy, exemptFromMfa];
   for (const step of steps) step(ends, new Administrators(ends), room);
   return room;
+}
+
+/**
+ * The wildcards of the source's policies also match the administrators' objects, so the destination must guard these
+ * (ADR 149). `setup` of the last release has not asked for that.
+ */
+export async function planGuard(target: PacedApi, { group }: Administrators, room: Room): Promise<void> {
+  if (group === undefined || target.inNamespace) return;
+  const { status, json } = await target.call({ method: "GET", path: GUARD_PATH }, [400, 403, 404]);
+  if (status !== 200) {
+    room.unguarded = `An imported policy may be able to change the administrators' logins. Upgrade all members, and import again with sudo on ${GUARD_PATH}.`;
+    room.notices.push(room.unguarded);
+  } else if (json?.data?.["group_id"] === "") {
+    room.writes.push({ path: GUARD_PATH, body: { group_id: group.id } });
+    room.notices.push("From now on, only administrators can change how they log in.");
+  }
+}
+
+export function reportUnguarded({ gaps }: ImportRun, { unguarded }: Room): void {
+  if (unguarded !== undefined) gaps.reported.push({ path: GUARD_PATH, reason: unguarded });
 }
 
 /** Throws `RemoteError`, or `LocalError` if the operator must log in again. The next import plans the writes that are still missing. */

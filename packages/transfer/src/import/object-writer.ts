@@ -50,6 +50,7 @@ export class ObjectWriter {
       );
     const refusal = this.#run.plans && (await predictedWriteRefusal(item, { ...body, ...secrets }));
     if (refusal && (await this.#run.target.isStrongroom())) return { state: "failed", reason: refusal };
+    await item.kind.trial?.(this.#run.target, body);
     const stored = await this.#send(write, hidden);
     if (stored === undefined) return { state: "failed", reason: "the destination accepted it, but does not show it" };
     return this.#verify(write, stored, hidden);

@@ -21,11 +21,12 @@ import type { ImportRun } from "./import-run.ts";
 import { type Inventory, inventoryOf, mountItemPath } from "./inventory.ts";
 import { strings } from "./kind.ts";
 import { checkNames, dropLeftovers } from "./leftovers.ts";
-import { planRoom } from "./make-room.ts";
+import { planGuard, planRoom } from "./make-room.ts";
 import { type Affected, otherEffects } from "./other-effects.ts";
 import { ImportRecord } from "./record.ts";
 import type { Room } from "./room.ts";
 import { differences } from "./settings.ts";
+import { freeSetupMount } from "./setup-mount.ts";
 import { itemsInStage, STAGES } from "./stages.ts";
 import { POLICY } from "./system-kinds.ts";
 
@@ -86,9 +87,11 @@ export async function planImport(
   const complete = options.complete && checkSnapshot(options.complete, { source, from, record }, selection);
   const [clusterId, snapshot] = [name.slice(0, name.indexOf(" ")), complete?.snapshot];
   const ends = { from, to, record, caller: addsOnly ? undefined : await callerOf(target) };
-  const administrators = addsOnly
+  const administrators: Room = addsOnly
     ? { notices: [], writes: [] }
     : planRoom(ends, { isComplete: complete !== undefined });
+  if (!addsOnly) await planGuard(target, new Administrators(ends), administrators);
+  if (complete !== undefined) await freeSetupMount(target, ends, administrators);
   const state = {
     from,
     to,

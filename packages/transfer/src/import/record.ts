@@ -7,7 +7,9 @@ import { put, strings } from "./kind.ts";
 
 const RECORD = "sys/import-record";
 /** The names of the entries that stand for no object. */
+const ROOT_TOKENS = "?root-tokens";
 const KEEPS_IDS = "?keep-ids";
+const NODE = "?node ";
 const SNAPSHOT = "?snapshot";
 const CARRIED = "?carried ";
 
@@ -80,6 +82,24 @@ export class ImportRecord {
   /** Holds for later imports too, because an entity that has arrived with another ID cannot get its own back. */
   keepIds(): void {
     this.set(KEEPS_IDS, { digest: "" });
+  }
+
+  /** The last complete import was asked for the source's root tokens. */
+  get bringsRootTokens(): boolean {
+    return this.get(ROOT_TOKENS) !== undefined;
+  }
+
+  set bringsRootTokens(brings: boolean) {
+    this.set(ROOT_TOKENS, brings ? { digest: "" } : undefined);
+  }
+
+  /** Returns the address at which an import has last seen the source's node with this cluster address. */
+  addressOfNode(node: string): string | undefined {
+    return this.get(NODE + node)?.digest;
+  }
+
+  rememberNode(node: string, address: string): void {
+    this.set(NODE + node, { digest: address });
   }
 
   /** The Raft index of the newest snapshot that an import has used, or 0. */

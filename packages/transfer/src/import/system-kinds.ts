@@ -170,6 +170,10 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
     keepsNamesake: true,
     table: (data) => data as Readonly<Record<string, Body>>,
     body: (data) => without(data, ["path"]),
+    async trial(target, { options }) {
+      const body = JSON.stringify({ file_path: (options as Body | null)?.["file_path"] });
+      await target.call({ method: "PUT", path: "sys/audit-test", body }, [403, 404]);
+    },
     obstacle: ({ type, options }, { name }) => {
       // The address and the headers of an HTTP device may have credentials.
       const words = Object.entries(options ?? {}).map((pair) =>

@@ -41,6 +41,7 @@ async function free({ run, plans }: RowContext, found: Item, device: Item): Prom
   const { target, to, record } = run;
   const remove = () => target.call({ method: "DELETE", path: found.path });
   if (record.get(device.path) !== undefined || fileOf(found) === fileOf(device)) {
+    await device.kind.trial?.(target, device.body);
     if (!plans) {
       await remove();
       await put(target, device.path, device.body).catch(async (error: unknown) => {

@@ -3,7 +3,7 @@ import { nodeClock } from "@strongroom/runtime/node";
 import type { Outcome, Plan } from "../copy-secrets.ts";
 import { AccessCheck } from "../import/access-check.ts";
 import type { ImportRun } from "../import/import-run.ts";
-import { openMove } from "../import/import-state.ts";
+import { openMove, withdrawProof } from "../import/import-state.ts";
 import { mountItemPath, mountPathOf } from "../import/inventory.ts";
 import { put, type Stage } from "../import/kind.ts";
 import type { PacedApi } from "../paced-api.ts";
@@ -13,7 +13,7 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import { type Download, SNAPSHOT_PATH } from "../snapshot/source-snapshot.ts";
 import { Arrivals, mountItems, withSameMounts } from "./arrivals.ts";
 import { proveSecrets } from "./kv-proof.ts";
-import { laterChanges } from "./later-changes.ts";
+import { isAtIndex, laterChanges } from "./later-changes.ts";
 import { copyMemberships } from "./memberships.ts";
 import { gapsOf, proofLines } from "./mount-report.ts";
 import type { RowContext } from "./row-importer.ts";
@@ -22,11 +22,14 @@ import { SnapshotSource } from "./snapshot-source.ts";
 import { Tally } from "./tally.ts";
 import { countUnknownRows } from "./unknown-rows.ts";
 
+/** A source that keeps writing by itself, as when leases expire, never stands still. */
+const CONFIRMATIONS_MAX = 3;
+
 export interface CompleteOptions {
   readonly snapshot: Snapshot;
   /** Saves another snapshot, to see whether the source has changed during the import. */
   readonly download: Download;
-  readonly rootTokens: boolean;
+  readonly rootTokens: boolean | "as-before";
   /** Calls the root namespace of the destination. */
   readonly root: PacedApi;
   /** The source's CA in PEM, with which the cut-over checks that the source is sealed. */
@@ -35,6 +38,7 @@ export interface CompleteOptions {
 
 /** The options, with only those mounts in the snapshot that are the same at the source. */
 export interface Complete extends CompleteOptions {
+  readonly rootTokens: boolean;
   readonly secrets: SnapshotSource;
   /** False with `-only`. */
   readonly isEverything: boolean;
@@ -52,7 +56,14 @@ export function checkSnapshot(
     );
   }
   const snapshot = withSameMounts(options.snapshot, from, isEverything);
-  return { ...options, snapshot, isEverything, secrets: new SnapshotSource(source, snapshot, from.kvMounts) };
+  const rootTokens = options.rootTokens === "as-before" ? record.bringsRootTokens : options.rootTokens;
+  return {
+    ...options,
+    rootTokens,
+    snapshot,
+    isEverything,
+    secrets: new SnapshotSource(source, snapshot, from.kvMounts),
+  };
 }
 
 export class CompleteImport {
@@ -65,12 +76,16 @@ export class CompleteImport {
   readonly #context: Omit<RowContext, "accessCheck">;
   /** The last time at which the source is known to have been as its snapshot has it. */
   #currentMs: number;
+  /** Its Raft index at that time. */
+  #currentIndex: number;
+  #voters: readonly string[] = [];
 
   constructor(complete: Complete, parts: Pick<RowContext, "copier" | "plans" | "progress" | "run">) {
     const { snapshot } = complete;
     const mounts = new Set(snapshot.mounts);
     this.#complete = complete;
     this.#currentMs = snapshot.savedMs;
+    this.#currentIndex = snapshot.index;
     this.#arrivals = new Arrivals(parts.run, parts.copier);
     this.#context = {
       ...parts,
@@ -86,9 +101,10 @@ export class CompleteImport {
 
   /** Opens the move at the destination. It is the first write. */
   async open(): Promise<void> {
-    const { root, caCertificate, snapshot } = this.#complete;
+    const { root, caCertificate, snapshot, rootTokens } = this.#complete;
     const { run } = this.#context;
-    await openMove(root, run, { nodes: snapshot.nodes, caCertificate });
+    this.#voters = await openMove(root, run, { ...snapshot, caCertificate });
+    run.record.bringsRootTokens = rootTokens;
     run.record.snapshotIndex = snapshot.index;
     await run.record.save();
   }
@@ -129,19 +145,40 @@ export class CompleteImport {
         tally({ path }).gap("mounts", path, "the source has mounted it after the snapshot");
     }
     for (const gap of gapsOf(this.tallies)) run.gaps.reported.push(gap);
-    this.outdated = (await this.#checkSelection()) ?? (plans ? undefined : await this.#checkSource());
+    this.outdated =
+      (await this.#checkSelection()) ??
+      (plans ? undefined : await this.#checkSource(run.source, this.#complete.download));
     if (this.outdated !== undefined) run.gaps.reported.push({ path: "snapshot", reason: this.outdated });
   }
 
   /** Allows the cut-over. It is the last write. */
-  async prove(): Promise<void> {
+  async prove({ sealing = false }: { readonly sealing?: boolean } = {}): Promise<void> {
     const { root, snapshot, rotations } = this.#context;
     await put(root, "sys/move/proof", {
       snapshot_index: snapshot.index,
       snapshot_time: new Date(this.#currentMs),
       mounts: proofLines(this.tallies),
       rotations: Object.fromEntries([...rotations].map(([path, dueMs]) => [path, new Date(dueMs)])),
+      voters: this.#voters,
+      sealing,
     });
+  }
+
+  /**
+   * Compares the snapshot with the active node of the source again, right before that node is sealed. If a client has written,
+   * it withdraws the proof and returns the reason.
+   */
+  async confirm(node: PacedApi, download: Download): Promise<string | undefined> {
+    for (let round = 0; round < CONFIRMATIONS_MAX; round++) {
+      const change = await this.#checkSource(node, download);
+      if (change !== undefined) {
+        await withdrawProof(this.#complete.root, this.#complete.snapshot.index);
+        return change;
+      }
+      await this.prove({ sealing: true });
+      if (await isAtIndex(node, this.#currentIndex)) break;
+    }
+    return undefined;
   }
 
   /** Counts the objects that came through the API, unless a row importer has counted them. */
@@ -168,11 +205,13 @@ export class CompleteImport {
     return `-only excludes ${behind.length} mounts that an earlier import has brought, such as ${behind[0]}. The last import must include them.`;
   }
 
-  async #checkSource(): Promise<string | undefined> {
-    const { run, snapshot, hasArrived, progress, rotations } = this.#context;
+  async #checkSource(source: PacedApi, download: Download): Promise<string | undefined> {
+    const { snapshot, hasArrived, progress, rotations } = this.#context;
     const startMs = nodeClock.wallMs();
-    const later = await laterChanges(run.source, {
-      ...this.#complete,
+    const later = await laterChanges(source, {
+      snapshot,
+      index: this.#currentIndex,
+      download,
       progress,
       mounts: snapshot.mounts.filter(hasArrived),
     });
@@ -184,6 +223,7 @@ export class CompleteImport {
     const changes = later.counts;
     if (changes.size === 0) {
       this.#currentMs = startMs;
+      this.#currentIndex = later.index;
       return undefined;
     }
     const places = [...changes].slice(0, 5).map(([path, count]) => `${count} in ${path}`);

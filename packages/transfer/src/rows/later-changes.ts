@@ -23,11 +23,15 @@ const TABLES = /^(?:(?:local-)?(?:mounts|auth)|namespaces)(?:\/|$)/;
 
 interface Compared extends SnapshotSaver {
   readonly snapshot: Snapshot;
+  /** The Raft index up to which the source is known to be as the snapshot has it. */
+  readonly index: number;
   /** The mounts whose changes count. */
   readonly mounts: readonly SnapshotMount[];
 }
 
 export interface LaterChanges {
+  /** The Raft index of the state that was compared. */
+  readonly index: number;
   /** The number of rows that clients have changed, by mount. */
   readonly counts: ReadonlyMap<string, number>;
   /** The paths of the static roles that the source has rotated on schedule. */
@@ -37,14 +41,12 @@ export interface LaterChanges {
 /** Returns undefined if the source saves no snapshot to compare with. */
 export async function laterChanges(
   source: PacedApi,
-  { snapshot, mounts, download, progress }: Compared,
+  { snapshot, index, mounts, download, progress }: Compared,
 ): Promise<LaterChanges | undefined> {
-  const leader = (await source.call({ method: "GET", path: "sys/leader", inRoot: true })).json;
-  // A standby may lag behind.
-  if (leader?.["is_self"] === true && leader["raft_committed_index"] === snapshot.index)
-    return { counts: new Map(), rotated: new Set() };
-  const store = (await newArchive({ download, progress }))?.store;
-  if (store === undefined) return undefined;
+  if (await isAtIndex(source, index)) return { index, counts: new Map(), rotated: new Set() };
+  const archive = await newArchive({ download, progress });
+  if (archive === undefined) return undefined;
+  const { store } = archive;
   try {
     const timed = new TimedChanges(snapshot.mounts, store, nodeClock.wallMs());
     const counts = new Map<string, number>();
@@ -56,8 +58,15 @@ export async function laterChanges(
       if (mount.type !== "system") continue;
       for (const { row } of mount.namespace.rows.folder("core/").changesIn(store)) if (TABLES.test(row.path)) count();
     }
-    return { counts, rotated: timed.rotated };
+    return { index: archive.index, counts, rotated: timed.rotated };
   } finally {
     store.close();
   }
+}
+
+/** True if the source has committed nothing after this Raft index. */
+export async function isAtIndex(source: PacedApi, index: number): Promise<boolean> {
+  const leader = (await source.call({ method: "GET", path: "sys/leader", inRoot: true })).json;
+  // A standby may lag behind.
+  return leader?.["is_self"] === true && leader["raft_committed_index"] === index;
 }

@@ -18,6 +18,7 @@ export async function copyTokens(
     else if (verdict === "withheld") context.tally(decision.mount).gap(whatOf(decision), token.name, reason);
     else if (verdict !== "moves") context.tally(decision.mount).left(whatOf(decision), reason);
   }
+  noteRootTokens(context, decisions);
   const bar = context.progress("Copying tokens", moving.length);
   const report = (decision: TokenDecision, outcome: Outcome): void => {
     decision.outcome = outcome;
@@ -39,6 +40,12 @@ export async function copyTokens(
     await ledger.put(sendable(byNamespace), ({ decision }, outcome) => report(decision, outcome));
   }
   bar.end();
+}
+
+function noteRootTokens({ tally, rootTokens }: RowContext, decisions: readonly TokenDecision[]): void {
+  const roots = decisions.filter(({ token, verdict }) => token.kind === "root" && verdict === "stays");
+  if (rootTokens || roots[0] === undefined) return;
+  tally(roots[0].mount).notes.add(`Root tokens do not move (${roots.length}). If a job uses one, add -root-tokens.`);
 }
 
 function whatOf({ token }: TokenDecision): string {

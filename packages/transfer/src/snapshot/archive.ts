@@ -20,6 +20,8 @@ export interface Archive {
   readonly savedMs: number;
   /** The cluster addresses of the source's nodes, as `host:port`. */
   readonly nodes: readonly string[];
+  /** Those of them that vote. */
+  readonly voters: readonly string[];
   /** The rows, still encrypted. The caller closes it. */
   readonly store: RowStore;
   /** The sums of what was read, as sorted lines of `sha256sum`. */
@@ -110,7 +112,8 @@ async function readMembers(tar: Input, store: RowStore, progress?: Progress): Pr
   }
   const servers = facts.object("Configuration").objects("Servers");
   const nodes = servers.map((server) => server.text("Address"));
-  return { index: facts.integer("Index"), savedMs, nodes, store, sums: found, sealedSums };
+  const voters = servers.filter((server) => server.integer("Suffrage") === 0).map((server) => server.text("Address"));
+  return { index: facts.integer("Index"), savedMs, nodes, voters, store, sums: found, sealedSums };
 }
 
 /** Returns undefined at the end of the archive. */

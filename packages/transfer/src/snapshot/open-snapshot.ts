@@ -13,7 +13,7 @@ import { KEYRING, unseal, unsealNamespace } from "./unseal.ts";
  * from here on, and a failure closes it. Throws `SnapshotError`.
  */
 export async function openSnapshot(archive: Archive, sources: SealSources, base = ""): Promise<Snapshot> {
-  const { store, index, savedMs, nodes } = archive;
+  const { store, index, savedMs, nodes, voters } = archive;
   const keyrings: Keyring[] = [];
   const close = (): void => {
     for (const keyring of keyrings) keyring.wipe();
@@ -42,7 +42,7 @@ export async function openSnapshot(archive: Archive, sources: SealSources, base 
     await visit({ path: "", id: "root", rows: root }, keyring);
     if (namespaces.length === 0) throw new SnapshotError(`The snapshot has no namespace ${base}.`);
     const clusterId = root.get("core/cluster/local/info")?.json().text("id") ?? "";
-    return { clusterId, index, savedMs, nodes, root, namespaces, mounts: namespaces.flatMap(mountsOf), close };
+    return { clusterId, index, savedMs, nodes, voters, root, namespaces, mounts: namespaces.flatMap(mountsOf), close };
   } catch (cause) {
     close();
     if (!(cause instanceof RowError)) throw cause;

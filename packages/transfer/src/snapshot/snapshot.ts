@@ -3,7 +3,7 @@ import type { Archive } from "./archive.ts";
 import type { Folder } from "./folder.ts";
 import type { StoredJson } from "./stored-json.ts";
 
-export interface Snapshot extends Pick<Archive, "index" | "savedMs" | "nodes"> {
+export interface Snapshot extends Pick<Archive, "index" | "savedMs" | "nodes" | "voters"> {
   /** The ID of the cluster, as `sys/seal-status` shows it. */
   readonly clusterId: string;
   /** All rows, by their whole paths, such as `core/index-header-hmac-key`. */

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryDirectory } from "@strongroom/os";
-import { asError } from "@strongroom/runtime";
+import { asError, trimEnd } from "@strongroom/runtime";
 import {
   type Findings,
   type ImportOutcome,
@@ -19,24 +19,27 @@ import { print, table } from "../../output/output.ts";
 interface Reported extends Pick<ImportOutcome, "completeImport" | "run"> {
   readonly report: Report;
   readonly findings: Findings;
+  /** The import is part of a cut-over. */
+  readonly isLast: boolean;
 }
 
 export async function printReport(
   context: Context,
   flags: Readonly<Record<"format" | "report", string | undefined>>,
-  { run, completeImport, report, findings }: Reported,
+  { run, completeImport, report, findings, isLast }: Reported,
 ): Promise<number> {
   const format = formatFrom(context, flags.format);
   if (completeImport === undefined) return print(context, format, report);
   const details = withMounts(report, completeImport, { table, plans: findings.plans });
   const outside = await outsideStorage(run);
-  const checklist = [...outside, ...notesOf(completeImport.tallies)];
-  const whole = (): string => `${summaryText(findings, checklist, true)}\n${details.table(Number.POSITIVE_INFINITY)}`;
+  const source = isLast ? undefined : trimEnd(run.source.address, "/");
+  const around = { checklist: outside, notes: notesOf(completeImport.tallies), source };
+  const whole = (): string => `${summaryText(findings, around, true)}\n${details.table(Number.POSITIVE_INFINITY)}`;
   const file = format === "table" || flags.report !== undefined ? save(context, whole(), flags.report) : undefined;
   return print(context, format, {
     body: { data: { ...details.body.data, outside_storage: outside } },
     table: () =>
-      file === undefined ? whole() : `${summaryText(findings, checklist, false)}\nThe whole report: ${file}\n`,
+      file === undefined ? whole() : `${summaryText(findings, around, false)}\nThe whole report: ${file}\n`,
   });
 }
 

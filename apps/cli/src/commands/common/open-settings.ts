@@ -40,7 +40,7 @@ export async function openSettingsAt(
 }
 
 /** Repeats the flags that have chosen the server, so that a printed command does not go to another. */
-export function placeFlags(flags: FlagValues<typeof CONNECTION_FLAGS>): readonly string[] {
+export function placeFlags(flags: Partial<FlagValues<typeof CONNECTION_FLAGS>>): readonly string[] {
   return PLACE_FLAGS.flatMap((name) => {
     const value = flags[name];
     if (value === undefined || value === false) return [];
