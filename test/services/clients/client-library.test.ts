@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
 import type { LocalCluster } from "@strongroom/cli";
 import {
   AbortedError,
@@ -67,6 +68,22 @@ threeNodes(async (up) => {
 afterAll(() => root.close());
 
 describe("calls", { timeout: 180_000 }, () => {
+  it("return tokens and events that print no secret", async () => {
+    const [kv, created] = [root.kv("secret"), await root.tokens.create()];
+    const login = await root.logical.write("auth/token/create");
+    const wrapped = await root.logical.write("auth/token/create", {}, { wrapTtlSeconds: 60 });
+    await using events = kv.watch("app/printed", { values: true });
+    await events.next();
+    await kv.put("app/printed", { password: "hunter2" });
+    let event = await events.next();
+    while (event.value?.type === "bookmark") event = await events.next();
+    const results = [created, login, wrapped, event.value];
+    for (const secret of [created.token, login.auth?.["client_token"], wrapped.wrapInfo?.["token"], "hunter2"]) {
+      expect(JSON.stringify(results)).toContain(secret);
+      expect(inspect(results, { depth: null })).not.toContain(secret);
+    }
+  });
+
   it("write many secrets at once, all or nothing", async () => {
     const kv = root.kv("secret");
     const writes = ["a", "b"].map((name) => ({ path: `app/both/${name}`, data: Buffer.from('{"n": 1.0}'), cas: 0 }));

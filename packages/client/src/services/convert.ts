@@ -14,12 +14,13 @@ import type {
   TokenInfo,
   WatchEvent,
 } from "../types.ts";
+import { redacted } from "./redaction.ts";
 
 export function secretFrom<Data>({ data, version }: proto.GetResponse): Secret<Data> {
   return {
     data: dataFrom<Data>(data),
     // A view would keep the whole receive buffer in the cache, with other responses in it.
-    bytes: data && copyBytes(data),
+    bytes: data && redacted(copyBytes(data)),
     version: versionFrom(version),
   };
 }
@@ -103,7 +104,7 @@ export function eventFrom<Data>({ revision, event }: proto.WatchResponse): Watch
 }
 
 function dataFrom<Data>(bytes: Uint8Array | undefined): Data | undefined {
-  return bytes === undefined ? undefined : (parseJson(fromUtf8(bytes)) as Data);
+  return bytes === undefined ? undefined : redacted(parseJson(fromUtf8(bytes)) as Data);
 }
 
 export function dateFrom(timestamp: Parameters<typeof proto.timestampDate>[0] | undefined): Date {

@@ -6,6 +6,7 @@ import { delayMs } from "./arguments.ts";
 import type { Consumer } from "./consumer.ts";
 import { leaseFrom } from "./convert.ts";
 import type { Leases } from "./leases.ts";
+import { redactedCredentials } from "./redaction.ts";
 import { type RotatedCredentials, Rotating, type RotatingOptions, type Rotation } from "./rotating.ts";
 import { StaticRotation } from "./static-rotation.ts";
 import { watchSecrets } from "./watch.ts";
@@ -53,7 +54,7 @@ export class Database {
     const issue = async (): Promise<Leased<RotatedCredentials>> => {
       // No signal ends this request: `close` waits for it, so that it can revoke the lease.
       const { data, lease } = await this.credentials(role, { deadlineMs });
-      return { data: { ...data, lease }, lease };
+      return { data: redactedCredentials({ ...data, lease }), lease };
     };
     const kept = await this.#leases.keepIssued(issue, {
       ...options,
@@ -101,5 +102,5 @@ export class Database {
 
 function credentialsFrom(message: WireCredentials | undefined): DatabaseCredentials {
   const { username, password, privateKey, clientCertificate } = present(message, "the response has credentials");
-  return { username, password, privateKey, clientCertificate };
+  return redactedCredentials({ username, password, privateKey, clientCertificate });
 }

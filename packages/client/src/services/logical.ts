@@ -7,6 +7,7 @@ import { parseObject } from "../transport/http-refusal.ts";
 import { honorsKey } from "../transport/keyed-write.ts";
 import type { JsonObject, Lease, WriteOptions } from "../types.ts";
 import { jsonBytes, uint32 } from "./arguments.ts";
+import { redacted } from "./redaction.ts";
 
 /** The options of a request to any path. */
 export interface RequestOptions extends WriteOptions {
@@ -131,7 +132,7 @@ export class Logical {
             { ...request, requestId: session.requestId(options) },
             { ...options, atMostOnce },
           );
-    return { status, contentType, headers, body };
+    return { status, contentType, headers, body: redacted(body) };
   }
 }
 
@@ -145,10 +146,10 @@ function parse<Data>(path: string, response: RawResponse): ApiResponse<Data> {
   }
   const { data = envelope, lease_id: id, lease_duration: ttlSeconds = 0, renewable = false } = envelope;
   return {
-    data: (data ?? {}) as Data,
+    data: redacted((data ?? {}) as Data),
     lease: id ? { id, ttlSeconds, renewable } : undefined,
-    auth: envelope.auth ?? undefined,
-    wrapInfo: envelope.wrap_info ?? undefined,
+    auth: redacted(envelope.auth ?? undefined),
+    wrapInfo: redacted(envelope.wrap_info ?? undefined),
     warnings: envelope.warnings ?? [],
   };
 }

@@ -8,6 +8,7 @@ import { type Context, waitFor } from "../session/context.ts";
 import { isRetryable } from "../transport/failure.ts";
 import { onAbort, throwIfAborted } from "../transport/signals.ts";
 import type { CacheOptions, CallOptions, Secret, WatchEvent } from "../types.ts";
+import { redacted } from "./redaction.ts";
 
 export interface CacheSource {
   read(path: string, options: CallOptions): Promise<Secret | undefined>;
@@ -63,7 +64,7 @@ export class SecretCache {
     const isCurrent = entry.current && this.#connected && !this.#hasExpired(entry);
     const hit = value && isCurrent && nowMs - value.readMs < this.#options.maxAgeMs;
     const secret = hit ? value.secret : await this.#readOrFallBack(path, entry, options);
-    return secret && { ...structuredClone({ ...secret, data: undefined }), data: copyJson(secret.data) };
+    return secret && copyOf(secret);
   }
 
   /** Reads a cached secret again. `fallback` says whether the old value may still be served in an outage. */
@@ -176,6 +177,11 @@ export class SecretCache {
       report(asError(error), this);
     }
   }
+}
+
+function copyOf(secret: Secret): Secret {
+  const copy = structuredClone({ ...secret, data: undefined });
+  return { ...copy, data: redacted(copyJson(secret.data)), bytes: redacted(copy.bytes) };
 }
 
 function store(entry: Entry, value: Entry["value"], sequence: number): void {

@@ -3,6 +3,7 @@ import type { Session } from "../session/session.ts";
 import type { CallOptions, TokenInfo, WriteOptions } from "../types.ts";
 import { uint32 } from "./arguments.ts";
 import { tokenInfoFrom } from "./convert.ts";
+import { withRedacted } from "./redaction.ts";
 
 /** The properties of a new token. */
 export interface CreateTokenOptions extends WriteOptions {
@@ -48,7 +49,7 @@ export class Tokens {
       requestId: this.#session.requestId(options),
     };
     const { token, info } = await this.#session.write(TokenService.method.createToken, request, options);
-    return { token, ...tokenInfoFrom(info) };
+    return withRedacted({ token, ...tokenInfoFrom(info) }, ["token"]);
   }
 
   /** Returns the properties of the client's token. */

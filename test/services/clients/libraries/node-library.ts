@@ -1,5 +1,6 @@
 /** The driver of the library for Node, which runs in the test's process. */
-import { inspect } from "node:util";
+import { strictEqual } from "node:assert";
+import { format, inspect } from "node:util";
 import { auth, type LoginMethod, type Rotating, StrongroomClient } from "@strongroom/client";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
 import pg from "pg";
@@ -146,7 +147,13 @@ function callsOf(client: StrongroomClient): Client {
         connection?.release();
       }
     },
-    // Its results are plain objects, so only the objects with a token or a state are printed.
-    print: async () => inspect([client, kv, rotating()], { depth: null }),
+    async print({ path }) {
+      const [secret, response] = [await kv.get(path), await logical.read(`secret/data/${path}`)];
+      const [many, raw] = [await kv.getMany([path]), await logical.raw("read", `secret/data/${path}`)];
+      const values = [client, kv, secret, secret?.data, many, response, rotating(), rotating().current];
+      // Bytes would print as numbers, in which no search finds a secret.
+      for (const bytes of [secret?.bytes, many[0]?.secret?.bytes, raw.body]) strictEqual(inspect(bytes), "[redacted]");
+      return `${inspect(values, { depth: null })} ${format("%o", values)}`;
+    },
   };
 }
