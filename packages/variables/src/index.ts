@@ -4,6 +4,18 @@ export { loadsCode, loadsCodeInShell, loadsCodeOnWindows } from "./code-variable
 export { EnvFileError, looksLikeEnvFile, parseEnvFile, preambleOf } from "./env-file.ts";
 export { envLines, powerShellLines, powerShellQuoted, shellLines } from "./env-lines.ts";
 export {
+  byRank,
+  describeVanished,
+  keepVanished,
+  type LayerOptions,
+  type Offer,
+  offersOf,
+  rankOfKeys,
+  type Supplied,
+  suppliedBy,
+  type Vanished,
+} from "./kept-names.ts";
+export {
   checkVariableName,
   folderVariables,
   keyVariables,
