@@ -64,6 +64,24 @@ describe("sys/batch-read", () => {
     expect(await batch({ paths: paths("a") })).toEqual(["after"]);
   });
 
+  it("lists folders on the same state, if the token may", async () => {
+    await world.put("shop/a");
+    await world.policy("client", { "secret/metadata/shop/*": ["list"] });
+    const token = await clientToken(world);
+    const { core } = world.node;
+    const handle = core.handle.bind(core);
+    vi.spyOn(core, "handle").mockImplementation(async (request) => {
+      if (request.id.endsWith(".1")) await world.put("shop/b");
+      return handle(request);
+    });
+    const lists = ["secret/metadata/shop", "secret/metadata/shop/none/", "secret/metadata/", "sys/policies/acl/"];
+    const denied = { error: { code: "permission_denied" } };
+    expect(bodyOf(await world.node.call("update", "sys/batch-read", { body: { lists }, token }))).toMatchObject({
+      results: [],
+      lists: [{ data: { keys: ["a"] } }, { data: null }, denied, denied],
+    });
+  });
+
   it("audits each path as a read of its own, and the values only there", async () => {
     await world.put("a");
     await world.policy("client", { "secret/data/a": ["read"] });

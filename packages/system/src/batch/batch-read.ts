@@ -36,6 +36,7 @@ const ERRORS_OF_A_PATH: ReadonlySet<string> = new Set([
 ]);
 
 interface Read {
+  readonly operation: "read" | "list";
   readonly path: string;
   /** 0 stands for the newest. */
   readonly version: number;
@@ -50,11 +51,16 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
     follows: "token",
     run: "effect",
     batch: "reads",
+    sparesUses: true,
     omitsAuditedData: true,
     fields: {
       paths: {
         type: "string-slice",
         description: `Up to ${MAX_READS} paths of KV mounts as in the API, such as secret/data/app.`,
+      },
+      lists: {
+        type: "string-slice",
+        description: "Folders to list on the same state, such as secret/metadata/shop/. They count as paths.",
       },
       versions: {
         type: "comma-int-slice",
@@ -69,11 +75,15 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
           // Spending a use and wrapping are writes, which cannot share a state.
           if (bearer.useLimited) throw invalid("a token with a limited number of uses cannot read a batch");
           if (request.wrapTtlSeconds !== undefined) throw invalid("a batch cannot be wrapped");
-          const reads = readsOf(fields.get("paths") ?? [], fields.get("versions"), fields.get("depth"));
+          const [paths, lists] = [fields.get("paths") ?? [], fields.get("lists") ?? []];
+          const count = paths.length + lists.length;
+          if (count === 0 || count > MAX_READS) throw invalid(`paths must have 1 to ${MAX_READS} entries`);
+          const reads = [...readsOf(paths, fields.get("versions"), fields.get("depth")), ...lists.map(listOf)];
           using snapshot = await services.dependencies.store.linearizableSnapshot(request);
           const read = (): Promise<JsonValue[]> => new BatchRead(services, request, snapshot).of(reads, account);
-          const results = await services.budgets.fanOut(account, MAX_DATA_BYTES, request.signal, read);
-          return { kind: "data", data: { results } };
+          const all = await services.budgets.fanOut(account, MAX_DATA_BYTES, request.signal, read);
+          const results = all.slice(0, paths.length);
+          return { kind: "data", data: { results, ...(lists.length > 0 && { lists: all.slice(paths.length) }) } };
         },
       },
     },
@@ -89,11 +99,14 @@ function readsOf(
   versions: readonly number[] | undefined,
   depth: number | undefined,
 ): readonly Read[] {
-  if (paths.length === 0 || paths.length > MAX_READS) throw invalid(`paths must have 1 to ${MAX_READS} entries`);
   if (versions !== undefined && (versions.length !== paths.length || versions.some((version) => version < 0))) {
     throw invalid("versions must have a number of 0 or more for each path");
   }
-  return paths.map((path, index) => ({ path, version: versions?.[index] ?? 0, depth }));
+  return paths.map((path, index) => ({ operation: "read", path, version: versions?.[index] ?? 0, depth }));
+}
+
+function listOf(folder: string): Read {
+  return { operation: "list", path: folder.endsWith("/") ? folder : `${folder}/`, version: 0, depth: undefined };
 }
 
 class BatchRead implements Batch {
@@ -141,14 +154,14 @@ class BatchRead implements Batch {
     throw new LogicalError("value_too_large", `the batch exceeds ${limit}: read this path in another one`);
   }
 
-  async #read({ path, version, depth }: Read, number: number): Promise<JsonValue> {
+  async #read({ operation, path, version, depth }: Read, number: number): Promise<JsonValue> {
     const id = `${this.#request.id}.${number}`;
     const query = new Map<string, readonly string[]>();
     if (version !== 0) query.set("version", [String(version)]);
     if (depth !== undefined) query.set("depth", [String(depth)]);
     try {
       this.requireRoom();
-      const result = await this.#services.handle({ ...this.#request, id, path, query });
+      const result = await this.#services.handle({ ...this.#request, id, operation, path, query });
       return { path, data: result.kind === "data" ? result.data : null };
     } catch (error) {
       if (!(error instanceof StrongroomError && ERRORS_OF_A_PATH.has(error.code))) throw error;
