@@ -330,6 +330,8 @@ export interface Backend {
    * of consumers, and lists `REPORTS_JOB` among its jobs.
    */
   currentVersion?(storage: RowReader, name: string, nowMs: number): SecretVersion | undefined;
+  /** Lists the secrets of a folder, without its subfolders. With this hook, consumers can also report a folder. */
+  secretsIn?(storage: Pick<LogicalStorage, "list">, folder: string): Promise<readonly string[]>;
   /** Says what a move of secrets would do, and changes nothing. It may list rows. Throws `LogicalError` as the move would. */
   planMove?(context: RequestContext, question: MoveQuestion): Promise<MovePlan>;
   /** Describes a secret, so that a held write of it can keep the state that it saw. Returns undefined if there is none. */

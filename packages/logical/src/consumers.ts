@@ -24,6 +24,10 @@ export interface ConsumerReport extends ConsumerName {
   /** The name of the identity, for display. */
   readonly identity: string;
   readonly held: SecretVersion;
+  /** The consumer keeps a value of `held` that the secret has lost. */
+  readonly kept?: true;
+  /** In the report about a folder: the secrets that a filter hides from the consumer's list. */
+  readonly unlisted?: readonly string[];
   readonly reportedMs: number;
   /** The consumer has said that it no longer uses the secret. */
   readonly stopped?: true;

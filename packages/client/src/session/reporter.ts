@@ -7,13 +7,15 @@ import type { CallOptions, ConsumerName, JsonObject } from "../types.ts";
 import { waitFor } from "./context.ts";
 import type { TokenSession } from "./token-session.ts";
 
-/** One secret as `sys/consumer-reports` takes it. */
+/** One secret as `sys/consumer-reports` takes it. With a `path` that ends in a slash, a folder whose secrets are all in use. */
 export interface HeldSecret {
   readonly path: string;
   readonly version?: number | undefined;
   readonly time?: string | undefined;
   readonly username?: string | undefined;
   readonly digest?: string | undefined;
+  /** True if the consumer keeps a value of this version that the secret has lost. */
+  readonly kept?: boolean | undefined;
 }
 
 /** Writes to a path, and returns the `data` of the response. */
@@ -154,9 +156,12 @@ export class Reporter {
   }
 
   #reportOf(paths: readonly string[]) {
-    const secrets = paths.flatMap((path) => oldest(this.#held.get(path)) ?? []);
+    const held = paths.flatMap((path) => oldest(this.#held.get(path)) ?? []);
+    const secrets = held.filter(({ path }) => !path.endsWith("/"));
+    const folders = held.map(({ path }) => path).filter((path) => path.endsWith("/"));
     const released = paths.filter((path) => this.#released.has(path));
-    return { ...this.#name, secrets, released, ...(this.#isPassedOn && { passed_on: true }) };
+    const more = { ...(folders.length > 0 && { folders }), ...(this.#isPassedOn && { passed_on: true }) };
+    return { ...this.#name, secrets, released, ...more };
   }
 
   #failed(error: unknown, paths: readonly string[]): void {

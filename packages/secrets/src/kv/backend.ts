@@ -12,7 +12,7 @@ import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
 import { keeperOf } from "./kept-keys.ts";
 import { LOG_PLAIN, LOG_VERSIONED } from "./kept-versions.ts";
 import { KEY_NAMES_PLAIN, KEY_NAMES_VERSIONED } from "./key-names.ts";
-import { hasFolder, UPGRADED } from "./kv-rows.ts";
+import { hasFolder, secretsIn, UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
 import { LINK_PATHS } from "./links/path-links.ts";
 import { pathConfig } from "./path-config.ts";
@@ -83,6 +83,7 @@ const versioned: Backend = defineBackend({
   currentVersion: currentVersioned,
   secretState,
   hasFolder,
+  secretsIn,
   keyNames: KEY_NAMES_VERSIONED,
   keeperOf,
   changeLog: LOG_VERSIONED,
@@ -102,6 +103,7 @@ const plain: Backend = defineBackend({
   currentVersion: currentPlain,
   secretState,
   hasFolder,
+  secretsIn,
   keyNames: KEY_NAMES_PLAIN,
   changeLog: LOG_PLAIN,
 });

@@ -35,6 +35,12 @@ export async function hasFolder(storage: Pick<LogicalStorage, "list">, folder: s
   return versioned.length > 0 || (await listPlain(storage, folder, { limit: 1 })).length > 0;
 }
 
+/** Lists the secrets of a folder, with or without versions. */
+export async function secretsIn(storage: Pick<LogicalStorage, "list">, folder: string): Promise<readonly string[]> {
+  const names = new Set([...(await storage.list(`metadata/${folder}`)), ...(await listPlain(storage, folder))]);
+  return [...names].filter((name) => !name.endsWith("/"));
+}
+
 /** Visits each secret below a folder, in no order, until `visit` returns false. Returns true if it has visited all. */
 export async function walkSecrets(
   storage: AgeSurvey["storage"],

@@ -20,18 +20,22 @@ import {
   objectFields,
   REPORT_REFRESH_MS,
   ReportPlace,
-  type SecretVersion,
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
+import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
 import { CONSUMER_FIELDS, checkedPath, consumerNamed, consumerNameOf, printable, processOf } from "./consumer-name.ts";
+import { reportNameOf, secretsIn } from "./folder-reports.ts";
 import { identityOf } from "./identity.ts";
 import { CLOCK_SKEW_MS } from "./readers.ts";
 import { type Consumed, currentVersionOf } from "./reports.ts";
 import { TokenSecrets } from "./token-secrets.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "policies">;
+type Holding = Pick<ConsumerReport, "held" | "kept" | "unlisted">;
 
 const PATHS_MAX = 256;
+/** The most secrets of a folder with a filtered list. Each takes a check of the policies, and may take room in the report. */
+const FILTERED_MAX = 1000;
 /** A report that repeats a younger one is not written. */
 const REWRITE_MS = 60_000;
 
@@ -41,6 +45,11 @@ const SECRET_FIELDS = {
   time: { type: "string", description: "The created_time of that version, or a role's last_vault_rotation." },
   username: { type: "string", description: "The user of a static role." },
   digest: { type: "string", description: "The SHA-256 of a value that has no version." },
+  kept: {
+    type: "bool",
+    description: "The consumer keeps a value of this version that the secret has lost.",
+    default: false,
+  },
 } as const;
 
 export function consumerReportsPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
@@ -60,7 +69,14 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
         members: SECRET_FIELDS,
         description: "The secrets in use: objects with path, and version and time, or digest and username.",
       },
-      released: { type: "string-slice", description: "The paths of secrets that the consumer no longer uses." },
+      folders: {
+        type: "string-slice",
+        description: "The KV folders of which the consumer takes all secrets, such as secret/data/shop/.",
+      },
+      released: {
+        type: "string-slice",
+        description: "The paths of secrets and folders that the consumer no longer uses.",
+      },
       passed_on: {
         type: "bool",
         description: "Another program may keep the released values, so the consumer goes on counting as their reader.",
@@ -70,9 +86,10 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
     operations: {
       update: {
         summary: "Report the versions that a consumer has delivered.",
-        handler(context, fields, { headers }) {
+        async handler(context, fields, { headers }) {
           const [secrets, released] = [secretsOf(fields.get("secrets")), fields.get("released") ?? []];
-          if (secrets.length + released.length > PATHS_MAX)
+          const folders = fields.get("folders") ?? [];
+          if (secrets.length + folders.length + released.length > PATHS_MAX)
             throw invalidField(`a report has at most ${PATHS_MAX} paths`);
           const [name, process] = [consumerNameOf(fields), processOf(fields.get("process"))];
           // Such a token ends before its consumer could withdraw the report.
@@ -83,11 +100,19 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
             ...process,
             ...(namesReads && { namesReads }),
           });
+          const plans = [];
+          for (const path of folders) plans.push({ path, plan: await reports.planFolder(checkedPath(path)) });
+          // The next report corrects one whose listing was out of date.
+          services.dependencies.barrier.answeredList(context.transaction);
           for (const path of released) reports.release(checkedPath(path), { isPassedOn: fields.get("passed_on") });
-          const refusals = secrets.flatMap(({ path, held }) => {
-            const error = reports.hold(path, held);
+          const refusals = secrets.flatMap(({ path, ...holding }) => {
+            const error = reports.hold(path, holding);
             return error === undefined ? [] : { path, error };
           });
+          for (const { path, plan } of plans) {
+            const error = typeof plan === "string" ? plan : plan();
+            if (error !== undefined) refusals.push({ path, error });
+          }
           return { kind: "data", data: { refresh_seconds: REPORT_REFRESH_MS / 1000, refused: refusals } };
         },
       },
@@ -127,20 +152,48 @@ function reportsOf(
     atReport(secret, (place, rows) => (report === undefined ? place.delete(rows) : place.write(rows, report)));
 
   /** Returns the reason for a refusal. A token learns nothing about a path that it may not read. */
-  function hold(path: string, held: SecretVersion): string | undefined {
+  function hold(path: string, holding: Holding): string | undefined {
     const secret = secrets.readable(path);
     if (secret === undefined) return "permission denied, or not a KV secret or static role";
     const before = read(secret);
     // Without this, a client could fill the mount with rows under names of its choice.
-    if (before === undefined && currentVersionOf(services, tx, secret, nowMs) === undefined) {
-      return "the secret does not exist";
+    if (before === undefined && !exists(secret)) return "the secret does not exist";
+    return store(secret, before, holding);
+  }
+
+  /** A secret whose newest version is deleted still exists, and a consumer may have read it just before. */
+  function exists(secret: Consumed): boolean {
+    if (currentVersionOf(services, tx, secret, nowMs) !== undefined) return true;
+    return atReport(secret, (_place, rows) => secret.mount.backend.secretState?.(rows, secret.name)) !== undefined;
+  }
+
+  /** Lists a folder, which a transaction cannot do after a write. Returns the reason for a refusal, or the step that works like `hold`. */
+  async function planFolder(path: string): Promise<string | (() => string | undefined)> {
+    if (clusterVersionOf(tx) < VERSION_OF.folderReports) return "a member of the cluster has yet to be upgraded";
+    const folder = secrets.findFolder(path);
+    const listing = folder && secrets.listing(path, folder);
+    if (folder === undefined || listing === "denied") return "permission denied, or not a KV folder";
+    const reported = { ...folder, name: reportNameOf(folder.name) };
+    const isKnown = read(reported) !== undefined;
+    const whole = isKnown && listing === "all" ? [] : await secretsIn(services, tx, folder);
+    if (listing === "filtered" && whole.length > FILTERED_MAX) return "the folder is too large for a filtered list";
+    const unlisted: string[] = [];
+    for (const name of listing === "all" ? [] : whole.map((each) => each.slice(folder.name.length))) {
+      await context.pacer.step();
+      if (secrets.readable(path + name) === undefined) unlisted.push(name);
     }
+    if (!isKnown && unlisted.length === whole.length) return "the folder has no secrets";
+    return () => store(reported, read(reported), { held: {}, ...(unlisted.length > 0 && { unlisted }) });
+  }
+
+  function store(secret: Consumed, before: ConsumerReport | undefined, holding: Holding): string | undefined {
+    const textOf = ({ held, kept, unlisted }: Holding): string => JSON.stringify([held, kept, unlisted]);
     const { token, address, namesReads, reportedMs } = sender;
     const isSameSender = before?.token === token && before.address === address && before.namesReads === namesReads;
-    const isRepeated = isSameSender && !before.stopped && JSON.stringify(before.held) === JSON.stringify(held);
+    const isRepeated = isSameSender && !before.stopped && textOf(before) === textOf(holding);
     if (isRepeated && reportedMs < before.reportedMs + REWRITE_MS) return undefined;
     try {
-      write(secret, { ...sender, held, ...(before?.passedOn && { passedOn: before.passedOn }) });
+      write(secret, { ...sender, ...holding, ...(before?.passedOn && { passedOn: before.passedOn }) });
       return undefined;
     } catch (error) {
       if (error instanceof LogicalError) return error.message;
@@ -150,7 +203,8 @@ function reportsOf(
 
   /** Needs no right to read, so that a consumer that has lost it can still leave. */
   function release(path: string, { isPassedOn }: { readonly isPassedOn: boolean }): void {
-    const secret = secrets.find(path);
+    const folder = secrets.findFolder(path);
+    const secret = folder ? { ...folder, name: reportNameOf(folder.name) } : secrets.find(path);
     const before = secret && read(secret);
     if (secret === undefined || before === undefined || before.stopped) return;
     // The clock of the audit trail tells the reads before the stop from those of a restart.
@@ -160,10 +214,10 @@ function reportsOf(
     write(secret, { ...before, ...passedOn, stopped: true, reportedMs });
   }
 
-  return { hold, release };
+  return { hold, planFolder, release };
 }
 
-function secretsOf(list: JsonNode | undefined): readonly { readonly path: string; readonly held: SecretVersion }[] {
+function secretsOf(list: JsonNode | undefined): readonly (Holding & { readonly path: string })[] {
   if (list === undefined) return [];
   if (list.kind !== "array") throw invalidField("secrets must be a list of objects");
   return list.elements().map((element) => {
@@ -177,6 +231,6 @@ function secretsOf(list: JsonNode | undefined): readonly { readonly path: string
       throw invalidField("each secret needs a version of 1 or more, or a digest of 64 hexadecimal digits");
     }
     const held = { version, timeMs, username: username && printable("username", username), digest };
-    return { path: checkedPath(fields.get("path")), held };
+    return { path: checkedPath(fields.get("path")), held, ...(fields.get("kept") && { kept: true }) };
   });
 }

@@ -115,6 +115,7 @@ export function consumersPath(services: Services, systems: () => readonly System
     synopsis: "The consumers of a secret, and the version that each has delivered.",
     description:
       "A consumer is current, outdated, silent if it had an old version and has stopped reporting, or stopped. " +
+      "Its gap is lacks if it reports the folder but not this secret, and keeps if it has a value that was removed. " +
       "The consumers of its followers are included. So are those that report a path from before a move, which is former_path; " +
       "that is empty if the token may not ask about it. " +
       "The verdict says whether every holder has the current version. It also counts the clients that only read, which " +
@@ -185,7 +186,7 @@ function readersOf({ search }: Survey): JsonValue {
   return { since, old: old + unattributed, current, gaps: [...new Set(gaps.map(({ kind }) => kind))] };
 }
 
-function itemOf({ path, formerPath, report, state, shown, current, turn }: Holder, prefix: string): JsonValue {
+function itemOf({ path, formerPath, report, state, shown, gap, current, turn }: Holder, prefix: string): JsonValue {
   // A value without a version has a time only while it is the current one.
   const held = isSameVersion(report.held, current) ? current : report.held;
   return {
@@ -198,6 +199,7 @@ function itemOf({ path, formerPath, report, state, shown, current, turn }: Holde
     entity_id: report.entityId,
     address: report.address,
     state: shown,
+    ...(gap !== undefined && { gap }),
     turn: turn ?? "",
     version: versionOf(held),
     current_version: versionOf(current),

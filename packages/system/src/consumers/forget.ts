@@ -2,9 +2,10 @@
 import { logTimeOf } from "@strongroom/audit";
 import { ReportPlace, shortHash } from "@strongroom/logical";
 import { namesOfConsumer } from "./consumer-name.ts";
+import { folderOfReport, visitWithFolders } from "./folder-reports.ts";
 import { movedReports } from "./former-names.ts";
 import { countReaders, namesOfReader, type Reader } from "./readers.ts";
-import { type Consumed, covers, type FoundReport, pathOf, visitReports } from "./reports.ts";
+import { type Consumed, covers, type FoundReport, pathOf } from "./reports.ts";
 import { followersAround, type Moment, type SurveyServices, survey } from "./survey.ts";
 
 export interface Asked {
@@ -72,8 +73,10 @@ async function reportsMeant(services: SurveyServices, { moment, asked, isAllowed
   for (const consumed of [asked, ...(await followersAround(services, moment, asked)).outside]) {
     const { mount } = consumed;
     await moment.pacer.step();
-    await visitReports(services, moment, consumed, (each) => {
-      if (isMeant(each) && isAllowed(mount.info.path + each.place.name)) found.push({ place: each.place, mount });
+    await visitWithFolders(services, moment, consumed, (each) => {
+      const { place } = each;
+      if (isMeant(each) && isAllowed(mount.info.path + (folderOfReport(place) ?? place.name)))
+        found.push({ place, mount });
     });
   }
   for (const { secret, former, ...each } of await movedReports(services, moment, asked)) {

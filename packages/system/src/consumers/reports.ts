@@ -39,7 +39,18 @@ export interface FoundReport {
 }
 
 /** Returns the secret that a read of `path` returns, if consumers can report it. The path may lead into a namespace. */
-export function secretReadAt({ mounts, namespaces }: Services, tx: Transaction, given: string): Consumed | undefined {
+export function secretReadAt(services: Services, tx: Transaction, given: string): Consumed | undefined {
+  const found = readAt(services, tx, given);
+  return found?.isSecret ? found : undefined;
+}
+
+/** The same for the start of the paths of a folder's secrets, such as `secret/data/app/`. */
+export function folderReadAt(services: Services, tx: Transaction, given: string): Consumed | undefined {
+  const found = readAt(services, tx, given);
+  return found?.isSecret === false && found.mount.backend.secretsIn ? found : undefined;
+}
+
+function readAt({ mounts, namespaces }: Services, tx: Transaction, given: string): Consumed | undefined {
   const { namespace, path } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), given);
   if (!isOpen(namespace)) return undefined;
   const mount = findMount(mounts.all(tx, "read").of(namespace.id), path);
@@ -47,8 +58,9 @@ export function secretReadAt({ mounts, namespaces }: Services, tx: Transaction, 
   if (mount === undefined || dataPrefix === undefined) return undefined;
   const below = resolveBelow("", mount.backend, path.slice(mount.info.path.length)).path;
   const name = below.slice(dataPrefix.length);
-  if (!below.startsWith(dataPrefix) || name.split("/").includes("")) return undefined;
-  return { namespace, mount, dataPrefix, name, isSecret: true };
+  const segments = name.split("/");
+  if (!below.startsWith(dataPrefix) || segments.slice(0, -1).includes("")) return undefined;
+  return { namespace, mount, dataPrefix, name, isSecret: segments.at(-1) !== "" };
 }
 
 /**

@@ -7,10 +7,11 @@ import { isSameVersion, type SecretVersion } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { followersOf, type MountedFollower } from "../access/followers.ts";
 import type { Review } from "../access/review.ts";
+import { folderOfReport, lackingReports, visitWithFolders } from "./folder-reports.ts";
 import { movedReports } from "./former-names.ts";
 import { readGroups, type Turn, turnStateOf } from "./groups.ts";
 import { type Reader, SecretReaders } from "./readers.ts";
-import { type Consumed, covers, currentVersionOf, type FoundReport, pathOf, visitReports } from "./reports.ts";
+import { type Consumed, covers, currentVersionOf, type FoundReport, pathOf } from "./reports.ts";
 import { earlierPaths, searchReads } from "./search-reads.ts";
 
 export type SurveyServices = Pick<
@@ -29,6 +30,8 @@ export interface Holder extends FoundReport {
   /** Set if the report has a path that the secret had before a move. */
   readonly formerPath?: string;
   readonly shown: ConsumerState;
+  /** Set if it is behind in another way than by an old version: it `lacks` the secret, or `keeps` a value that was removed. */
+  readonly gap?: "lacks" | "keeps" | undefined;
   readonly current: SecretVersion | undefined;
   /** Set if a turn of a rollout leaves open whether the consumer works with the value. */
   readonly turn: "running" | "overdue" | "failed" | undefined;
@@ -95,11 +98,14 @@ export async function survey(
   const bySecret = new Map<string, SecretReaders>();
   const readersOf = (secret: Consumed): SecretReaders =>
     bySecret.getOrInsertComputed(pathOf(secret), () => new SecretReaders(secret, currentOf(secret)));
-  const addReport = (secret: Consumed, found: FoundReport & Pick<Holder, "formerPath">): void => {
+  const addReport = (secret: Consumed, found: FoundReport & Pick<Holder, "formerPath" | "gap">): void => {
     const [path, current] = [pathOf(secret), currentOf(secret)];
     if (searching !== undefined) readersOf(secret).addReport(found.report);
-    if (found.report.forgetsUntilMs === undefined)
-      holders.push({ ...found, path, shown: stateOf(found, current), current, turn: turnOf(found) });
+    if (found.report.forgetsUntilMs !== undefined) return;
+    const shown = stateOf(found, current);
+    const isRemoved = found.report.kept === true || (current === undefined && !lagging.includes(path));
+    const gap = found.gap ?? (shown === "outdated" && isRemoved ? "keeps" : undefined);
+    holders.push({ ...found, path, shown, gap, current, turn: turnOf(found) });
   };
   const claimed = new Set<string>();
   for (const { secret, former, isVacant, ...found } of await movedReports(services, moment, asked)) {
@@ -109,10 +115,17 @@ export async function survey(
   }
   for (const consumed of [asked, ...outside]) {
     await pacer.step();
-    await visitReports(services, moment, consumed, (found) => {
-      const secret = { ...consumed, name: found.place.name };
-      if (claimed.size === 0 || !claimed.has(idOf(secret, found))) addReport(secret, found);
+    const [ofFolders, ofSecrets] = [[] as FoundReport[], [] as FoundReport[]];
+    const secretOf = ({ place }: FoundReport): Consumed => ({ ...consumed, name: place.name });
+    await visitWithFolders(services, moment, consumed, (found) => {
+      const isFolder = folderOfReport(found.place) !== undefined;
+      (isFolder ? ofFolders : ofSecrets).push(found);
+      if (!isFolder && (claimed.size === 0 || !claimed.has(idOf(secretOf(found), found))))
+        addReport(secretOf(found), found);
     });
+    for await (const found of lackingReports(services, moment, consumed, { ofFolders, ofSecrets })) {
+      if (currentOf(secretOf(found)) !== undefined) addReport(secretOf(found), { ...found, gap: "lacks" });
+    }
   }
   if (searching === undefined) return { holders, lagging, search: undefined };
   const { reads, ...search } = await searching;

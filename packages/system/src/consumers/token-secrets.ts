@@ -3,7 +3,7 @@ import { enclosingOwner, inNamespace, ROOT_NAMESPACE } from "@strongroom/core/co
 import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import { namespacePrefix } from "@strongroom/core/request";
 import { policyCheckOf } from "../access/policy-body.ts";
-import { type Consumed, secretReadAt } from "./reports.ts";
+import { type Consumed, folderReadAt, secretReadAt } from "./reports.ts";
 
 type Services = Pick<CoreServices, "mounts" | "namespaces" | "policies">;
 
@@ -25,7 +25,23 @@ export class TokenSecrets {
     return secret && enclosingOwner(secret.namespace, token) && secret;
   }
 
-  /** The same, if the token may read it. */
+  /** The same for the folder whose secrets have paths that begin with `path`. */
+  findFolder(path: string): Consumed | undefined {
+    const { transaction: tx, token } = this.#context;
+    const folder = this.#fromRoot(path, (whole) => folderReadAt(this.#services, tx, whole));
+    return folder && enclosingOwner(folder.namespace, token) && folder;
+  }
+
+  /** Says what the token's list of a folder shows. `path` is the one that `findFolder` has resolved. */
+  listing(path: string, { dataPrefix, name }: Consumed): "all" | "filtered" | "denied" {
+    const mount = path.slice(0, path.length - name.length - dataPrefix.length);
+    const { acl, asked } = this.#check(mount + (dataPrefix === "" ? "" : "metadata/") + name);
+    const query = { ...asked, operation: "list" } as const;
+    if (acl.checkParameters(query, undefined).outcome !== "allowed") return "denied";
+    return acl.listFilters(query).length > 0 ? "filtered" : "all";
+  }
+
+  /** Returns the secret that `path` reads, if the token may read it. */
   readable(path: string): Consumed | undefined {
     const secret = this.find(path);
     return secret !== undefined && this.#mayRead(path) ? secret : undefined;
@@ -38,10 +54,12 @@ export class TokenSecrets {
   }
 
   #mayRead(path: string): boolean {
-    const { transaction: tx, token } = this.#context;
-    const { acl, asked } = this.#fromRoot(path, (whole) =>
-      policyCheckOf(this.#services, this.#systems, tx, { token, path: whole }),
-    );
+    const { acl, asked } = this.#check(path);
     return acl.checkParameters({ ...asked, operation: "read" }, undefined).outcome === "allowed";
+  }
+
+  #check(path: string): ReturnType<typeof policyCheckOf> {
+    const { transaction: tx, token } = this.#context;
+    return this.#fromRoot(path, (whole) => policyCheckOf(this.#services, this.#systems, tx, { token, path: whole }));
   }
 }

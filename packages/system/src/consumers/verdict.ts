@@ -27,13 +27,16 @@ export function consumerVerdict({ holders, lagging, search }: Survey, question: 
       Map.groupBy(holders.filter(test), ({ report }) => nameOf(report)),
       ([name, held]) => (held.some(({ path }) => shows(path)) ? name : undefined),
     );
-  const outdated = consumers(({ shown }) => shown === "outdated");
+  const outdated = (kind: Holder["gap"]): Subjects =>
+    consumers(({ shown, gap }) => shown === "outdated" && gap === kind);
   const silent = consumers(({ shown }) => shown === "silent");
   const failed = consumers(({ turn }) => turn === "failed");
   const inTurn = consumers(({ turn, shown }) => turn === "overdue" || (turn === "running" && shown === "current"));
   const followers = lagging.map((path) => (shows(path) ? path : undefined));
   const against = [
-    ...counted(outdated, "consumer", "an old version"),
+    ...counted(outdated(undefined), "consumer", "an old version"),
+    ...counted(outdated("lacks"), "consumer", "yet to get a secret of the folder"),
+    ...counted(outdated("keeps"), "consumer", "kept a value that was removed"),
     ...counted(silent, "silent consumer", "an old version"),
     ...counted(failed, "consumer", "failed in a rollout"),
     ...counted(inTurn, "consumer", "yet to finish a turn in a rollout"),
@@ -63,8 +66,11 @@ export const verdictForJob: Endpoints["consumerVerdict"] = async (services, { tx
   const nowMs = services.dependencies.store.logTimeMs();
   const asked = consumedAt(services, tx, path, nowMs);
   const question = { acceptsReaders: false, shows: () => true, doubts: [] };
-  const ask = async (since: string): Promise<Verdict> =>
-    consumerVerdict(await survey(services, { tx, nowMs, pacer }, asked, since), question);
+  const ask = async (since: string): Promise<Verdict> => {
+    const { holders, ...found } = await survey(services, { tx, nowMs, pacer }, asked, since);
+    // A job waits before it ends an old value, which a consumer without the secret cannot have.
+    return consumerVerdict({ ...found, holders: holders.filter(({ gap }) => gap !== "lacks") }, question);
+  };
   const byReports = await ask("");
   return byReports.answer === "no" ? byReports : ask(SINCE);
 };

@@ -5,6 +5,8 @@ import { withoutControls } from "../../output/stream-output.ts";
 
 type State = "outdated" | "silent" | "current" | "stopped";
 
+const GAPS = { lacks: "lacks this secret", keeps: "keeps a removed value" } as const;
+
 export interface Listing {
   readonly consumers: readonly Readonly<
     Record<"path" | "host" | "instance" | "identity" | "version" | "current_version" | "last_report", string> & {
@@ -12,6 +14,7 @@ export interface Listing {
       expired: boolean;
       process?: string;
       turn?: string;
+      gap?: keyof typeof GAPS;
       /** Empty if the token may not know it. */
       former_path?: string;
     }
@@ -53,6 +56,8 @@ export const CURRENT_SHOWN = 50;
 export interface Advice {
   /** True if a consumer has an old version. */
   readonly mayRestart: boolean;
+  /** True if a consumer keeps a value that a restart would take from it. */
+  readonly mayRestore: boolean;
   /** True if a consumer's turn has stopped a rollout. */
   readonly mayResume: boolean;
   /** True if no client is known at all, as after a typing error. */
@@ -73,11 +78,12 @@ export function verdictText(verdict: Verdict, advice: Advice, since: string | un
 }
 
 export function reasonsText(title: string, reasons: readonly string[], advice: Advice): string {
-  const { mayRestart, mayResume, isUnused, mayForget, mayAccept } = advice;
+  const { mayRestart, mayRestore, mayResume, isUnused, mayForget, mayAccept } = advice;
   const remedies = [
     ...(mayRestart
       ? ["Restart the consumers that have an old version. If one is gone for good, say so with -forget=HOST."]
       : []),
+    ...(mayRestore ? ["Put the removed values back. If the consumers no longer need them, restart those."] : []),
     ...(mayResume ? ["A rollout has stopped. `strongroom rollout status` says why; then undo or resume it."] : []),
     ...(isUnused
       ? ["Check the path. If its programs read it only at their start, search further back with -since."]
@@ -111,6 +117,7 @@ export function consumersText(path: string, listing: Listing, { all }: { readonl
     [
       each.state,
       each.state === "current" && each.expired && "silent",
+      each.gap && GAPS[each.gap],
       each.turn && `turn ${each.turn}`,
       each.former_path !== undefined && `still uses ${each.former_path || "a former path"}`,
     ]

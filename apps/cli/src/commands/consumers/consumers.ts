@@ -38,7 +38,7 @@ export const consumers: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Lists the consumers of a KV secret, a folder or a static role, and the version that each has delivered. The agent, \`run\`, the Kubernetes parts and the client library report it. Clients that have read the secret without reporting are counted, and listed if the token may search the audit trail.
 
--wait succeeds once no known consumer is behind: none has an old version or has failed in a rollout, no follower is behind, no other client has last read an old version, and the search for those was complete. That does not prove that the old value is out of use, so keep it valid for an overlap.
+-wait succeeds once no known consumer is behind: none has an old version, lacks a secret of its folder or has failed in a rollout, no follower is behind, no other client has last read an old version, and the search for those was complete. That does not prove that the old value is out of use, so keep it valid for an overlap.
 
 Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if waiting cannot help, 1 and 2 for errors.
 
@@ -110,9 +110,11 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
 function adviceAbout({ consumers: listed, counts, readers, hidden }: Listing, acceptsReaders: boolean): Advice {
   const isOpen = readers === null || readers.old + readers.gaps.length > 0;
   const { old = 0, current = 0 } = readers ?? {};
+  const keeping = listed.filter(({ gap }) => gap === "keeps").length;
   const hasConsumer = counts.current + counts.outdated + counts.silent + hidden > 0;
   return {
-    mayRestart: counts.outdated + counts.silent > 0,
+    mayRestart: counts.outdated + counts.silent > keeping,
+    mayRestore: keeping > 0,
     mayResume: listed.some(({ turn }) => turn === "failed" || turn === "overdue"),
     isUnused: !hasConsumer && old + current === 0,
     mayForget: hasConsumer ? !acceptsReaders && old > 0 : old + current > 0,

@@ -20,6 +20,7 @@ type Consumer = Readonly<
   Record<"path" | "host" | "instance" | "identity" | "state" | "version" | "last_report", string> & {
     process?: string;
     former_path?: string;
+    gap?: keyof typeof GAPS;
   }
 >;
 
@@ -35,6 +36,7 @@ interface Group extends Readonly<Record<"group" | "identity" | "identity_id" | "
   readonly turns: readonly Readonly<Record<"consumer" | "state" | "started" | "reason", string>>[];
 }
 
+const GAPS = { lacks: "lacks this secret", keeps: "keeps a removed value" } as const;
 const POLL_MS = 10_000;
 const TONES: Readonly<Record<string, Tone>> = { current: "good", outdated: "warn", silent: "bad" };
 
@@ -75,9 +77,10 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
           Secret: (each) => <SecretLink path={each.path} />,
         }),
         Version: ({ version }) => version,
-        State: ({ state, former_path: former }) => (
+        State: ({ state, gap, former_path: former }) => (
           <>
             <Badge tone={TONES[state] ?? "neutral"}>{state}</Badge>
+            {gap !== undefined && <div className="muted small">{GAPS[gap]}</div>}
             {former !== undefined && <div className="muted small">still uses {former || "a former path"}</div>}
           </>
         ),
