@@ -22,6 +22,8 @@ const OWN_ROUTES: Readonly<Record<string, string>> = {
   "auth/token/lookup-self": "read",
   "auth/token/renew-self": "update",
   "auth/token/revoke-self": "update",
+  // A refusal advises this, and it shows a token only its own rules.
+  "sys/policies/explain": "update",
 };
 const POLICY = [
   "# An application holds this policy, and a folder is shared with it.\n",
