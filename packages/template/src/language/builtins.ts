@@ -3,7 +3,7 @@ import { ownMember } from "@strongroom/runtime";
 import { FunctionError } from "../errors.ts";
 import { print, sprint, sprintf } from "../format/print.ts";
 import { escapeHtml, escapeJs, escapeQuery } from "../format/quote.ts";
-import { type Functions, fn, type TemplateFunction, variadic } from "../values/function.ts";
+import { type Functions, fn, type TemplateFunction, tests, variadic } from "../values/function.ts";
 import { byteLength, bytesOf, compareText, sliceBytes } from "../values/text.ts";
 import { isList, isTrue, plain, StringMap, Struct, typeName, type Value } from "../values/value.ts";
 
@@ -11,9 +11,11 @@ export const NO_VALUE = "<no value>";
 
 /** `and` and `or` are missing here: the interpreter runs them, because they skip arguments. */
 export const BUILTINS: Functions = {
-  not: fn(["any"], (_call, value) => !isTrue(value)),
-  eq: variadic(["any", "any"], "any", (_call, left, ...others) => others.some((right) => equals(left, right))),
-  ne: fn(["any", "any"], (_call, left, right) => !equals(left, right)),
+  ...tests({
+    not: fn(["any"], (_call, value) => !isTrue(value)),
+    eq: variadic(["any", "any"], "any", (_call, left, ...others) => others.some((right) => equals(left, right))),
+    ne: fn(["any", "any"], (_call, left, right) => !equals(left, right)),
+  }),
   lt: fn(["any", "any"], (_call, left, right) => isLess(left, right)),
   le: fn(["any", "any"], (_call, left, right) => isLess(left, right) || equals(left, right)),
   gt: fn(["any", "any"], (_call, left, right) => !isLess(left, right) && !equals(left, right)),

@@ -8,14 +8,15 @@ import { print } from "../format/print.ts";
 import { type Call, checkArguments, Inclusion, StructWithMethods, type TemplateFunction } from "../values/function.ts";
 import { isList, isTrue, JsonNumber, StringMap, Struct, sortedEntries, typeName, type Value } from "../values/value.ts";
 import { BUILTINS, NO_VALUE } from "./builtins.ts";
+import { MissingKey } from "./missing-key.ts";
 import { MAX_DEPTH } from "./parser.ts";
 import type { Body, Command, Node, Operand, Pipeline, Template } from "./tree.ts";
 
 export interface RenderOptions<Context> {
   /** The functions receive this as `call.context`. */
   readonly context: Context;
-  /** Go's option `missingkey` (default "default"). */
-  readonly missingKey?: "default" | "zero" | "error" | undefined;
+  /** Go's option `missingkey` (default "default"). With "testable", which Go lacks, only a test may use a missing key. */
+  readonly missingKey?: "default" | "zero" | "error" | "testable" | undefined;
   /** The bytes count every value that is passed or produced, and the output (default 2,000,000 steps, 64 MiB). */
   readonly limits?: BudgetLimits | undefined;
   /** A budget that several renderings share, in place of `limits`. */
@@ -52,7 +53,8 @@ export async function renderAsync<Context>(
 
 type Work<T> = Generator<Promise<Value>, T, Value>;
 /** `undefined` is a missing value. Unlike nil, it has fields, which are missing too. */
-type Found = Value | undefined;
+type Found = Value | MissingKey | undefined;
+type Argument = Value | MissingKey;
 type Jump = "break" | "continue" | undefined;
 
 interface Frame {
@@ -110,14 +112,14 @@ class Interpreter<Context> {
       case "action": {
         const value = yield* this.#pipeline(node.pipeline, frame);
         if (node.pipeline.variables.length > 0) return undefined;
-        this.#write(value === undefined ? NO_VALUE : print(value, this.#budget), frame);
+        this.#write(value === undefined ? NO_VALUE : print(this.#used(value), this.#budget), frame);
         return undefined;
       }
       case "if":
       case "with":
         for (const { pipeline, body } of node.branches) {
           const dot = yield* this.#pipeline(pipeline, frame);
-          if (isTrue(dot)) return yield* this.#body(body, node.kind === "with" ? { ...frame, dot } : frame);
+          if (isTrue(tested(dot))) return yield* this.#body(body, node.kind === "with" ? { ...frame, dot } : frame);
         }
         return yield* this.#body(node.otherwise, frame);
       case "range":
@@ -137,7 +139,9 @@ class Interpreter<Context> {
   }
 
   *#range({ loop, otherwise }: Node & { kind: "range" }, frame: Frame): Work<Jump> {
-    const value = yield* this.#pipeline(loop.pipeline, frame);
+    const found = yield* this.#pipeline(loop.pipeline, frame);
+    // A range with `else` tests its value.
+    const value = found instanceof MissingKey && otherwise.length > 0 ? undefined : this.#used(found);
     const [item, key] = loop.pipeline.variables.toReversed();
     if (typeof value === "bigint" && key !== undefined) throw this.#invalid("a range over a number has one variable");
     let empty = true;
@@ -151,7 +155,7 @@ class Interpreter<Context> {
     return empty ? yield* this.#body(otherwise, frame) : undefined;
   }
 
-  *#membersOf(value: Found): Generator<readonly [Value, Value]> {
+  *#membersOf(value: Value | undefined): Generator<readonly [Value, Value]> {
     if (value instanceof Map) {
       this.#budget.spend(value.size);
       yield* sortedEntries(value);
@@ -165,7 +169,7 @@ class Interpreter<Context> {
   }
 
   *#pipeline({ variables, commands }: Pipeline, frame: Frame): Work<Exclude<Found, null>> {
-    let piped: Value[] = [];
+    let piped: Argument[] = [];
     for (const command of commands) piped = [(yield* this.#command(command, piped, frame)) ?? null];
     const value = piped[0] ?? undefined;
     for (const variable of variables) frame.variables[variable] = value;
@@ -173,7 +177,7 @@ class Interpreter<Context> {
   }
 
   /** `piped` holds the value of the previous command, if there is one. */
-  *#command(command: Command, piped: readonly Value[], frame: Frame): Work<Found> {
+  *#command(command: Command, piped: readonly Argument[], frame: Frame): Work<Found> {
     const [{ at, term, fields }, ...operands] = command;
     this.#at = at;
     let value: Found;
@@ -202,6 +206,7 @@ class Interpreter<Context> {
   }
 
   #field(value: Found, name: string): Found {
+    if (value instanceof MissingKey) throw this.#invalid(value.reason);
     if (value instanceof Struct) {
       if (value.fields.has(name)) return value.fields.get(name);
       const names = [
@@ -216,6 +221,7 @@ class Interpreter<Context> {
     }
     if (value?.has(name)) return value.get(name);
     if (this.#missingKey === "error") throw this.#invalid(`the map has no key "${name}"`);
+    if (this.#missingKey === "testable") return new MissingKey(value ?? null, name);
     if (value === undefined || this.#missingKey !== "zero") return undefined;
     return value instanceof StringMap ? "" : null;
   }
@@ -228,16 +234,23 @@ class Interpreter<Context> {
     let value: Found;
     for (const operand of site.operands) {
       value = yield* this.#command([operand], [], site.frame);
-      if (isTrue(value) === (name === "or")) return value;
+      if (isTrue(tested(value)) === (name === "or")) return value;
     }
     return site.piped.length > 0 ? site.piped[0] : value;
   }
 
-  *#invoke(name: string, definition: TemplateFunction<Context>, { at, operands, piped, frame }: CallSite): Work<Value> {
-    const given: Value[] = [];
+  *#invoke(
+    name: string,
+    definition: TemplateFunction<Context>,
+    { at, operands, piped, frame }: CallSite,
+  ): Work<Argument> {
+    const given: Argument[] = [];
     for (const operand of operands) given.push((yield* this.#command([operand], [], frame)) ?? null);
     this.#at = at;
-    const args = checkArguments(name, definition, [...given, ...piped]);
+    const values = [...given, ...piped].map((each) => (definition.isTest ? tested(each) : this.#used(each)));
+    const args = checkArguments(name, definition, values);
+    const missing = definition === BUILTINS["index"] ? this.#missingAt(args, operands) : undefined;
+    if (missing !== undefined) return missing;
     // These two take constant time and return nothing new, so a loop may use them on a long list.
     const free = definition === BUILTINS["index"] || definition === BUILTINS["len"];
     if (!free) for (const arg of args) this.#budget.spend(0, sizeOf(arg));
@@ -246,10 +259,29 @@ class Interpreter<Context> {
       if (result instanceof Inclusion) return yield* this.#include(result);
       const value = result instanceof Promise ? yield result : result;
       if (!free && !args.includes(value)) this.#budget.spend(0, MEMBER_BYTES * sizeOf(value));
-      return value;
+      // `coalesce` has found no value.
+      return value ?? given.find((each) => each instanceof MissingKey) ?? null;
     } catch (error) {
       throw error instanceof FunctionError ? this.#invalid(`${name}: ${error.message}`) : error;
     }
+  }
+
+  /** Returns the key that `index` would not find in a map, if that matters. */
+  #missingAt([start = null, ...keys]: readonly Value[], operands: readonly Operand[]): MissingKey | undefined {
+    let map: Value = start;
+    for (const [i, key] of this.#missingKey === "testable" ? keys.entries() : []) {
+      if (isList(map) && typeof key === "bigint") map = map[Number(key)] ?? null;
+      else if (!(map instanceof Map) || typeof key !== "string") return undefined;
+      else if (map.has(key)) map = map.get(key) ?? null;
+      else return new MissingKey(map, operands[i + 1]?.term.kind === "constant" ? key : undefined);
+    }
+    return undefined;
+  }
+
+  /** Throws for a missing key. */
+  #used<T>(value: T | MissingKey): T {
+    if (value instanceof MissingKey) throw this.#invalid(value.reason);
+    return value;
   }
 
   *#include({ name, data }: Inclusion): Work<string> {
@@ -280,8 +312,12 @@ class Interpreter<Context> {
 interface CallSite {
   readonly at: number;
   readonly operands: readonly Operand[];
-  readonly piped: readonly Value[];
+  readonly piped: readonly Argument[];
   readonly frame: Frame;
+}
+
+function tested<T>(value: T | MissingKey): T | Value {
+  return value instanceof MissingKey ? value.zero : value;
 }
 
 function sizeOf(value: Value): number {

@@ -40,6 +40,8 @@ type Result = Value | Inclusion | Promise<Value>;
 export interface TemplateFunction<Context = unknown> {
   readonly params: readonly Kind[];
   readonly rest: Kind | undefined;
+  /** True if it may be given a missing key, because it tests its arguments and prints none. */
+  readonly isTest?: boolean;
   readonly run: (call: Call<Context>, args: readonly Value[]) => Result;
 }
 
@@ -60,6 +62,11 @@ export function variadic<const Params extends readonly Kind[], Rest extends Kind
   run: (call: Call<Context>, ...args: [...Arguments<Params>, ...Kinds[Rest][]]) => Result,
 ): TemplateFunction<Context> {
   return { params, rest, run: (call, args) => run(call, ...(args as [...Arguments<Params>, ...Kinds[Rest][]])) };
+}
+
+/** Marks functions as tests. */
+export function tests(functions: Functions): Functions {
+  return Object.fromEntries(Object.entries(functions).map(([name, each]) => [name, { ...each, isTest: true }]));
 }
 
 /** A struct that also has methods, such as a time. */
