@@ -121,6 +121,63 @@ describe("a lost file", () => {
   });
 });
 
+describe("a key that is removed", () => {
+  const write = (data: object) => host.ask("secret/data/db", { data });
+  const within = (body: string): string => `{{ with (secret "secret/db").Data.data }}${body}{{ end }}`;
+  const reported = async () => ((await host.ask("sys/consumers/secret/db")) as { consumers?: unknown }).consumers;
+  const each = within("{{ range $key, $value := . }}{{ $key }}={{ $value }} {{ end }}");
+
+  it("fails a template that prints it, which keeps its file and runs no command", async () => {
+    await write({ user: "u", password: "p" });
+    await run(host.template("env", within("{{ .password }}"), host.command("cat env >> loaded")));
+    await write({ user: "v" });
+    await host.pass(1);
+    expect([host.read("env"), host.read("loaded"), host.states, host.health.healthy]).toEqual([
+      "p",
+      "p",
+      { env: "failing" },
+      false,
+    ]);
+    expect(await reported()).toMatchObject([{ state: "outdated", version: "1" }]);
+  });
+
+  it("does not disturb a template that only tests it", async () => {
+    await write({ user: "u", port: "1", note: "n" });
+    await run(host.template("env", within('{{ .user }}:{{ or .port "5432" }}')));
+    await write({ user: "v" });
+    await host.pass(1);
+    expect([host.read("env"), host.states]).toEqual(["v:5432", { env: "current" }]);
+    expect(await reported()).toMatchObject([{ state: "current" }]);
+  });
+
+  it.each([
+    [each, "password=p user=v ", "user=v "],
+    [within("{{ toJSON . }}"), '{"password":"p","user":"v"}', '{"user":"v"}'],
+  ])("keeps its value in %s until the next start, while the others change", async (contents, kept, removed) => {
+    await write({ user: "u", password: "p" });
+    await run(host.template("env", contents));
+    for (const data of [{}, { user: "v" }]) {
+      await write(data);
+      await host.pass(1);
+    }
+    expect([host.read("env"), host.health.templates]).toMatchObject([
+      kept,
+      [{ state: "stale", error: "it keeps old values: password is gone from secret/db" }],
+    ]);
+    expect(await reported()).toMatchObject([{ state: "outdated", gap: "keeps" }]);
+    await run(host.template("env", contents));
+    expect([host.read("env"), host.states]).toEqual([removed, { env: "current" }]);
+  });
+
+  it("is dropped at once with apply_removals", async () => {
+    await write({ user: "u", password: "p" });
+    await run(`template_config { apply_removals = true }\n${host.template("env", each)}`);
+    await write({ user: "v" });
+    await host.pass(1);
+    expect([host.read("env"), host.states]).toEqual(["user=v ", { env: "current" }]);
+  });
+});
+
 describe("env_folders", () => {
   it.each([
     ["A", "secret/env/A and secret/env/more both set A"],

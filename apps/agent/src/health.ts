@@ -6,7 +6,7 @@
  * - `unverified`: the same, but the agent cannot learn whether the credential has ended early.
  * - `waiting`: a new value awaits `wait`, another template, its turn, or a restart that is left to the operator.
  * - `updating`: it has the new value, and its command is running.
- * - `stale`: its credential has ended, or the cluster cannot confirm its value.
+ * - `stale`: its credential has ended, it keeps a value that was removed, or the cluster cannot confirm its value.
  * - `failing`: it cannot be rendered or written, or its command fails.
  */
 type OutputState = "pending" | "current" | "unverified" | "waiting" | "updating" | "stale" | "failing";

@@ -1,13 +1,14 @@
 /** The interface of whatever receives secrets from a delivery, such as a file or a program. */
 import type { ConsumerName, HeldSecret } from "@strongroom/client/http";
 import type { Difference, Versions } from "./difference.ts";
+import type { Keep } from "./kept-names.ts";
 import type { Start } from "./rollout/start.ts";
 import type { Origin, Reader } from "./types.ts";
 
 export interface Consumer<Value> {
   /**
    * Computes the value. It runs again whenever something that it read has changed, so it must have no other effect. It
-   * never runs twice at once, nor during `deliver`.
+   * never runs twice at once, nor during `deliver`. The KV values of a render that is delivered are those of one moment.
    */
   render(reader: PartedReader): Promise<Value> | Value;
   /** Writes the value to its target. The value may equal the previous one. Replaced credentials end after this. */
@@ -18,6 +19,10 @@ export interface Consumer<Value> {
   failed?(error: Error): void;
   /** Receives the origin of a credential that has ended while the target holds it, once for each credential. */
   ended?(origin: Origin): void;
+  /** Learns of the names that have vanished since the last call, and that the target keeps, as in `A is gone from secret/app`. */
+  vanished?(description: string): void;
+  /** With true, the reader keeps no name that has vanished. */
+  readonly appliesRemovals?: boolean | undefined;
   /** Shortens the delivery's `pollMs` for the secrets of this consumer. */
   readonly pollMs?: number | undefined;
   /** Replaces the delivery's `consumer` in the reports of this one. */
@@ -28,12 +33,16 @@ export interface Consumer<Value> {
   startsIn?(): { readonly start: Start | undefined } | undefined;
 }
 
-export interface PartedReader extends Reader {
+export interface KeepingReader extends Reader {
+  readonly keep: Keep;
+}
+
+export interface PartedReader extends KeepingReader {
   /** Returns a reader for a part of the value that can fail alone. */
   part(): Part;
 }
 
-export interface Part extends Reader {
+export interface Part extends KeepingReader {
   /** What the part has read so far. */
   readonly versions: Versions;
   /** The same, as the cluster takes it in a report. */

@@ -93,8 +93,9 @@ export function kvVersionOf({ wanted }: Source, read: Version | undefined): KvVe
 function foldersIn(lists: Versions, all: Versions): readonly FolderNames[] {
   const present = new Set([...all].flatMap(([{ path }, version]) => (hasValues(version?.secret) ? path : [])));
   return [...lists].flatMap(([{ wanted }, list]) => {
-    const path = wanted.folder;
-    return path === undefined ? [] : { path, names: namesIn(list?.secret).filter((name) => present.has(path + name)) };
+    if (wanted.folder?.hasVersions !== true) return [];
+    const { path } = wanted.folder;
+    return { path, names: namesIn(list?.secret).filter((name) => present.has(path + name)) };
   });
 }
 

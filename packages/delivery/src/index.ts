@@ -16,9 +16,10 @@ export {
   replyOf,
   type SecretSource,
 } from "@strongroom/client/http";
-export type { Consumer, Handover, Part, PartedReader } from "./consumer.ts";
+export type { Consumer, Handover, KeepingReader, Part, PartedReader } from "./consumer.ts";
 export { Delivery, POLL_MS } from "./delivery.ts";
-export { readFolder, valuesOf } from "./folder.ts";
+export { type ReportedValues, readFolder, valuesOf, withValues } from "./folder.ts";
+export { type Keep, keptKeysOf, type Named } from "./kept-names.ts";
 export { LOGIN_TYPES, loginOf, MACHINE_LOGINS } from "./logins.ts";
 export { namesStaticCredential } from "./mounts.ts";
 export { Rollout } from "./rollout/rollout.ts";

@@ -19,8 +19,8 @@ export interface Wanted {
   readonly kvVersion?: 1 | 2 | undefined;
   readonly watched?: Watched | undefined;
   readonly once?: boolean | undefined;
-  /** Set for the list of a folder of KV version 2 whose secrets are all read: the start of their paths, such as `secret/data/shop/`. */
-  readonly folder?: string | undefined;
+  /** Set for the list of a folder of KV whose secrets are all read. `path` is the start of their paths, such as `secret/data/shop/`. */
+  readonly folder?: { readonly path: string; readonly hasVersions: boolean } | undefined;
 }
 
 interface Watched {
@@ -66,10 +66,11 @@ export class Mounts {
     if (mount?.kvVersion === undefined) return { request };
     const given = path.slice(mount.path.length);
     const name = mount.kvVersion === 2 ? given.replace(/^metadata\//, "") : given;
+    const hasVersions = mount.kvVersion === 2;
     return {
-      request: mount.kvVersion === 2 ? { ...request, path: `${mount.path}metadata/${name}` } : request,
+      request: hasVersions ? { ...request, path: `${mount.path}metadata/${name}` } : request,
       watched: { mount: mount.path, name, complete: false },
-      folder: readsAll && mount.kvVersion === 2 ? `${mount.path}data/${name}` : undefined,
+      folder: readsAll ? { path: `${mount.path}${hasVersions ? "data/" : ""}${name}`, hasVersions } : undefined,
     };
   }
 

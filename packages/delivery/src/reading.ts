@@ -5,7 +5,9 @@ import type { Part, PartedReader } from "./consumer.ts";
 import type { Versions } from "./difference.ts";
 import { hasValues, namesIn } from "./folder.ts";
 import type { Version } from "./issuer.ts";
-import { withoutEmptySegments } from "./mounts.ts";
+import type { Keep, Named } from "./kept-names.ts";
+import { type Wanted, withoutEmptySegments } from "./mounts.ts";
+import { isPartOfState, type State } from "./one-state.ts";
 import { reportsOf } from "./reports.ts";
 import type { Start } from "./rollout/start.ts";
 import type { Source } from "./source.ts";
@@ -18,6 +20,9 @@ interface ReadingParts {
   readonly join: (want: Want) => Source;
   /** Returns the version that the target must keep, whatever the source has now. */
   readonly kept: (source: Source) => Version | undefined;
+  /** The versions to take in place of the newest ones, because they are those of one moment. */
+  readonly pinned?: State | undefined;
+  readonly keep: Keep;
   /** Returns the start of a rollout, if that chooses among the versions of KV secrets. */
   readonly start: () => Start | undefined;
   /** Called with each version before the consumer gets it. */
@@ -29,7 +34,12 @@ export class Reading implements PartedReader, Part {
   readonly seen: Map<Source, Version | undefined>;
   readonly #parts: ReadingParts;
   /** Shared with the parts. */
-  readonly #render: { isOver: boolean };
+  readonly #render: {
+    isOver: boolean;
+    readonly state: Map<Source, Version>;
+    /** The folders that were listed with `keeps`, each with its mount. */
+    readonly keptFolders: Set<string>;
+  };
   readonly #children: Reading[] = [];
   /** The sources that were read through this reader. */
   readonly #own = new Set<Source>();
@@ -37,8 +47,17 @@ export class Reading implements PartedReader, Part {
 
   constructor(parts: ReadingParts, whole?: Reading) {
     this.#parts = parts;
-    this.#render = whole === undefined ? { isOver: false } : whole.#render;
+    this.#render = whole === undefined ? { isOver: false, state: new Map(), keptFolders: new Set() } : whole.#render;
     this.seen = whole?.seen ?? new Map();
+  }
+
+  get keep(): Keep {
+    return this.#parts.keep;
+  }
+
+  /** The KV secrets and lists that were read as the newest. A version that a rollout holds back is not among them. */
+  get state(): State {
+    return this.#render.state;
   }
 
   /** What the value is made of. If a part has fallen back, its version of a source counts. */
@@ -74,11 +93,18 @@ export class Reading implements PartedReader, Part {
 
   async secret(path: string, parameters?: JsonObject, options: SecretOptions = {}): Promise<Secret | undefined> {
     const wanted = await this.#parts.sources.mounts.secret(path, parameters, options);
-    return this.#proven({ ...wanted, once: options.once && wanted.watched === undefined }, options);
+    const secret = await this.#proven({ ...wanted, once: options.once && wanted.watched === undefined }, options);
+    return this.#orLast(wanted, secret);
   }
 
   async list(path: string, options: ListOptions = {}): Promise<readonly string[]> {
-    return namesIn(await this.#proven(await this.#parts.sources.mounts.list(path, options), options));
+    const wanted = await this.#parts.sources.mounts.list(path, options);
+    const names = namesIn(await this.#proven(wanted, options));
+    if (options.keeps !== true || wanted.watched === undefined) return names;
+    const folder = wanted.watched.mount + wanted.watched.name;
+    const fresh = names.map((name): [string, Named] => [name, { value: name, secret: { path: folder } }]);
+    this.#render.keptFolders.add(folder);
+    return [...this.keep(`names in ${folder}`, new Map(fresh)).keys()].sort();
   }
 
   async certificate(path: string, data: JsonObject, existing?: Certificate | null): Promise<Certificate> {
@@ -94,6 +120,18 @@ export class Reading implements PartedReader, Part {
   /** Reads that are still running then hold nothing. */
   end(): void {
     this.#render.isOver = true;
+  }
+
+  /** Returns the last version of a secret that has vanished from a folder which keeps its names. */
+  #orLast({ watched, request }: Wanted, secret: Secret | undefined): Secret | undefined {
+    if (watched === undefined) return secret;
+    const path = watched.mount + watched.name;
+    const folder = path.slice(0, path.lastIndexOf("/") + 1);
+    if (!this.#render.keptFolders.has(folder)) return secret;
+    const name = path.slice(folder.length);
+    const fresh = new Map<string, Named<Secret>>();
+    if (secret !== undefined) fresh.set(name, { value: secret, secret: { path: folder, report: secret.report } });
+    return this.keep(`response to ${JSON.stringify([request.path, request.query])}`, fresh).get(name)?.value;
   }
 
   /** Reads a secret. With `kvVersion`, it counts as missing only if the path fits its mount. */
@@ -118,7 +156,7 @@ export class Reading implements PartedReader, Part {
   }
 
   async #read(want: Omit<Want, "scope">, needsResponse = false): Promise<Version> {
-    const { scope, join, kept, onRead } = this.#parts;
+    const { scope, join, kept, pinned, onRead } = this.#parts;
     assert(!this.#render.isOver, "a reader is used only during its render");
     const source = join({ ...want, scope });
     this.#own.add(source);
@@ -132,20 +170,22 @@ export class Reading implements PartedReader, Part {
         throw error;
       });
       // A credential is taken and held in one step, so that it cannot be retired in between.
-      const newest = source.version;
+      const newest = pinned?.get(source) ?? source.version;
       const choice = newest && this.#choose(source, newest);
       const version = choice === undefined ? newest : await choice;
       if (version === undefined || this.seen.get(source) !== undefined) continue;
       this.seen.set(source, version);
-      if (!this.#render.isOver) onRead(version);
+      if (this.#render.isOver) continue;
+      if (version === newest && isPartOfState(source.wanted)) this.#render.state.set(source, version);
+      onRead(version);
     }
   }
 
   /** Returns the choice of a rollout, or undefined if there is none to make. */
   #choose(source: Source, newest: Version): Promise<Version> | undefined {
     const { folder } = source.wanted;
-    if (folder !== undefined)
-      return this.#parts.start()?.chooseNames(source, newest, () => this.#presentNames(folder, newest));
+    if (folder?.hasVersions === true)
+      return this.#parts.start()?.chooseNames(source, newest, () => this.#presentNames(folder.path, newest));
     return newest.secret?.kvVersion === 2 ? this.#parts.start()?.choose(source, newest) : undefined;
   }
 

@@ -14,6 +14,7 @@ import type { DeliveryOptions, Secret } from "./types.ts";
 interface Wanted {
   readonly request: Pick<ApiRequest, "path" | "query">;
   readonly watched?: { readonly complete: boolean } | undefined;
+  readonly folder?: { readonly path: string } | undefined;
 }
 
 type Versions = ReadonlyMap<{ readonly wanted: Wanted }, { readonly secret: Secret | undefined } | undefined>;
@@ -47,8 +48,10 @@ export class Reports {
   set(subscription: object, reportAs: ConsumerName | undefined, delivered: readonly HeldSecret[]): void {
     const name = reportAs ?? this.#options.consumer;
     if (name === undefined) return;
-    // A subscription may read two versions of one secret. The older one comes last, and so counts.
-    const secrets = delivered.toSorted((a, b) => (b.version ?? 0) - (a.version ?? 0));
+    // A subscription may read two versions of one secret. The older one comes last, and so counts. So does a kept one.
+    const secrets = delivered.toSorted(
+      (a, b) => Number(a.kept === true) - Number(b.kept === true) || (b.version ?? 0) - (a.version ?? 0),
+    );
     const held = new Map(secrets.map((secret) => [secret.path, secret]));
     for (const path of new Set([...(this.#paths.get(subscription) ?? []), ...held.keys()])) {
       this.#reporterOf(name).hold(subscription, path, held.get(path));
@@ -103,12 +106,14 @@ export class Reports {
 }
 
 export function reportsOf(versions: Versions): readonly HeldSecret[] {
-  return [...versions].flatMap(([{ wanted }, version]) => heldIn(wanted, version?.secret) ?? []);
+  return [...versions].flatMap(([{ wanted }, version]) =>
+    wanted.folder ? { path: wanted.folder.path } : (version?.secret?.report ?? []),
+  );
 }
 
 /** Undefined unless the response has the value of a KV secret or a static role. */
-function heldIn({ request, watched }: Wanted, secret: Secret | undefined): HeldSecret | undefined {
-  if (secret === undefined || watched === undefined || request.query?.["list"] !== undefined) return undefined;
+export function heldIn({ request, watched }: Wanted, secret: Secret): HeldSecret | undefined {
+  if (watched === undefined || request.query?.["list"] !== undefined) return undefined;
   const [{ path }, { data, kvVersion }] = [request, secret];
   if (kvVersion === 1) return { path, digest: valueDigest(data) };
   if (kvVersion === 2) {

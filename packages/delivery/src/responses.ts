@@ -1,6 +1,8 @@
 /** Makes the request of a wanted secret, and reads the response. */
 import { type ConsumerName, type JsonObject, parseObject, replyOf } from "@strongroom/client/http";
+import { parseExactly } from "@strongroom/json/exact";
 import type { Wanted } from "./mounts.ts";
+import { heldIn } from "./reports.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { Secret } from "./types.ts";
 
@@ -43,16 +45,27 @@ function isMissing(error: unknown): boolean {
   return Array.isArray(errors) ? errors.length === 0 : body !== undefined && "data" in body;
 }
 
-export function secretOf(json: string, { kvVersion }: Wanted, body: JsonObject = parseObject(json) ?? {}): Secret {
+export function secretOf(json: string, wanted: Wanted, body: JsonObject = parseObject(json) ?? {}): Secret {
   const { data, lease_id: leaseId, lease_duration: seconds, renewable } = body;
-  return {
+  const secret = {
     data: (data ?? {}) as JsonObject,
-    kvVersion,
+    kvVersion: wanted.kvVersion,
     leaseId: typeof leaseId === "string" ? leaseId : "",
     leaseDurationSeconds: typeof seconds === "number" ? seconds : 0,
     renewable: renewable === true,
     json,
   };
+  return { ...secret, report: heldIn(wanted, secret) };
+}
+
+/** Returns the `data` of a response, with the exact digits of numbers. */
+export function dataOf(secret: Secret | undefined): JsonObject | undefined {
+  return secret && (parseExactly(secret.json) as { data?: JsonObject }).data;
+}
+
+/** Makes a response of the `data` that a batch has returned. The other members are those of an `earlier` response. */
+export function secretWith(data: JsonObject, wanted: Wanted, earlier: Secret | undefined): Secret {
+  return secretOf(JSON.stringify({ ...(earlier && parseObject(earlier.json)), data }), wanted);
 }
 
 /** True if two responses differ at most in the ID of their request. */

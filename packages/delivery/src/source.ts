@@ -2,15 +2,17 @@
  * The newest response to one request, shared by all consumers that want it. A plain secret is read again when its watch
  * reports a change, or by a slow poll while no watch covers it. A credential is kept by an `Issuer`.
  */
-import { type ConsumerName, isRetryable, TIMER_MS_MAX } from "@strongroom/client/http";
+import { type ConsumerName, isRetryable, type JsonObject, TIMER_MS_MAX } from "@strongroom/client/http";
 import { asError, backoffMs, type Cancel, present, type Slots } from "@strongroom/runtime";
 import { type Issued, Issuer, type IssuerParts, issuedIn, restore, type Version } from "./issuer.ts";
 import type { MountWatch } from "./mount-watch.ts";
 import type { Wanted } from "./mounts.ts";
 import {
+  dataOf,
   isSameSecret,
   type Response,
   request,
+  secretWith,
   untilDeletionMs,
   untilNextCodeMs,
   untilRotationMs,
@@ -52,6 +54,8 @@ export class Source {
   /** True from the start of a request until a change is reported. */
   #isFresh = false;
   #hasRequested = false;
+  /** Counts the versions that have come from a batch. */
+  #batched = 0;
   /** A refresh that readers wait for. */
   #awaited: Promise<unknown> | undefined;
   #failures = 0;
@@ -125,6 +129,26 @@ export class Source {
     return secret && { secret };
   }
 
+  /**
+   * Prepares for a read of a KV secret or list that a batch makes. The result takes its `data`, or undefined for a missing one,
+   * and returns the version that has it.
+   */
+  beginRead(): (data: JsonObject | undefined) => Version {
+    const before = this.version;
+    return (data) => {
+      const text = JSON.stringify(data);
+      const known = [this.version, before].find((each) => each && JSON.stringify(dataOf(each.secret)) === text);
+      if (known !== undefined) return known;
+      const version = { secret: data && secretWith(data, this.wanted, before?.secret) };
+      // A version that has arrived in the meantime may be the newer one.
+      if (before === undefined || this.version !== before || this.#closed) return version;
+      this.#batched++;
+      this.#publish(version);
+      if (this.#parts.around.follows) this.#reload();
+      return version;
+    };
+  }
+
   /** Resolves when no request is running. */
   async close(overlapMs: number): Promise<void> {
     this.#closed = true;
@@ -167,7 +191,13 @@ export class Source {
     const restored = mayBeIssued ? await slots.use(around.stopped, () => restore(this.#parts, existing)) : undefined;
     if (restored !== undefined) return this.#keep(restored);
     await watch?.ready;
+    const batched = this.#batched;
     const response = await this.#request();
+    if (batched !== this.#batched) {
+      // The response may be older than the version from the batch.
+      this.#isFresh = false;
+      return;
+    }
     const issued = issuedIn(this.#parts, response);
     around.note(issued === undefined ? "read" : "issue", wanted.request.path);
     if (issued !== undefined) return this.#keep(issued);

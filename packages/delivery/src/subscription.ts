@@ -1,10 +1,13 @@
 /** Renders and delivers for one consumer, again whenever something that it read has changed. */
-import { ClientOptionsError, ResponseError } from "@strongroom/client/http";
+import { ClientOptionsError, isRetryable, ResponseError } from "@strongroom/client/http";
 import { asError, backoffMs, type Cancel } from "@strongroom/runtime";
+import { describeVanished } from "@strongroom/variables";
 import type { Consumer } from "./consumer.ts";
 import type { Credential } from "./credentials.ts";
 import { Difference, endsBy, type Versions } from "./difference.ts";
 import { EndWatch } from "./end-watch.ts";
+import { KeptNames } from "./kept-names.ts";
+import { OneState } from "./one-state.ts";
 import { Reading } from "./reading.ts";
 import { reportsOf } from "./reports.ts";
 import type { Start } from "./rollout/start.ts";
@@ -32,6 +35,13 @@ export class Subscriber<Value> implements Subscription, Dependent {
   #reading: Reading | undefined;
   /** What the target holds, as of the last delivery. */
   #delivered: Versions = new Map();
+  /** The names that it holds. */
+  #names: KeptNames | undefined;
+  /** The keys of the vanished names that the consumer has been told of. */
+  #announced: ReadonlySet<string> = new Set();
+  readonly #oneState: OneState;
+  /** True if the next render takes the state that was just read. */
+  #isPinned = false;
   #superseded: AbortController | undefined;
   /** Set while the next delivery replaces only the credentials that end by this monotonic time. */
   #narrowedToMs: number | undefined;
@@ -54,6 +64,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
     this.#sources = sources;
     this.#consumer = consumer;
     this.#onClosed = onClosed;
+    this.#oneState = new OneState(around, this);
     this.#ends = consumer.ended && new EndWatch(around.context, (origin) => consumer.ended?.(origin));
     this.#wake();
   }
@@ -121,6 +132,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
     // A running delivery may yet write a credential to the target.
     const release = Promise.resolve(this.#running).then(() => {
       if (staysInUse) this.#around.reports.abandon(this, this.reportAs);
+      this.#names = undefined;
       this.#keepOnly(new Map(), new Map(), overlapMs);
     });
     if (this.#running === undefined) await release;
@@ -129,6 +141,8 @@ export class Subscriber<Value> implements Subscription, Dependent {
   #doubt(): Error | undefined {
     const { outage, session } = this.#around;
     if (this.validForMs === 0) return new ResponseError("a credential has expired or was revoked");
+    const vanished = this.#names?.vanished ?? new Map();
+    if (vanished.size > 0) return new ResponseError(`it keeps old values: ${describeVanished(vanished.values())}`);
     // Without a token, no stream or poll learns of a change.
     const lost = outage.error ?? (session.isAuthenticated ? undefined : session.loginError);
     const cause = [...this.#delivered.keys()].map((source) => source.doubt ?? lost).find(Boolean);
@@ -162,7 +176,10 @@ export class Subscriber<Value> implements Subscription, Dependent {
     const unsent = new Set<Credential>();
     const narrowedToMs = this.#narrowedToMs;
     const isFirst = this.#status.deliveredAtMs === undefined;
+    const names = new KeptNames(this.#names, this.#consumer);
     const reading = new Reading({
+      keep: names.keep,
+      pinned: this.#isPinned ? this.#oneState.proven : undefined,
       kept: (source) => {
         const held = this.#delivered.get(source);
         return narrowedToMs === undefined || endsBy(held, narrowedToMs) ? undefined : held;
@@ -188,12 +205,13 @@ export class Subscriber<Value> implements Subscription, Dependent {
     });
     const superseded = new AbortController();
     let isDelivering = false;
+    this.#isPinned = false;
     this.#reading = reading;
     this.#superseded = superseded;
     try {
-      const value = await this.#consumer.render(reading);
-      reading.end();
+      const value = await this.#render(reading);
       if (this.#closing !== undefined) return undefined;
+      this.#announce(names, reading);
       isDelivering = true;
       const { versions, fallbacks } = reading;
       const difference = new Difference({
@@ -217,12 +235,12 @@ export class Subscriber<Value> implements Subscription, Dependent {
         return undefined;
       }
       this.#delivered = versions;
+      this.#names = names;
       if (this.#closing === undefined) this.#ends?.watch(versions);
       this.#start?.adopt(difference.rendered);
       this.#keepOnly(versions, reading.seen, this.#around.overlapMs);
       return undefined;
     } catch (error) {
-      reading.end();
       if (isDelivering && error !== SUPERSEDED) unsent.clear();
       if (error !== SUPERSEDED) this.#narrowedToMs = undefined;
       if (isFirst && error !== SUPERSEDED) this.#start?.forget(this.#joined);
@@ -233,6 +251,39 @@ export class Subscriber<Value> implements Subscription, Dependent {
       }
       return asError(error);
     }
+  }
+
+  /** Throws `SUPERSEDED` if the render has seen half of a change. So does one that fails, since that may be the cause. */
+  async #render(reading: Reading): Promise<Value> {
+    let value: Value;
+    try {
+      value = await this.#consumer.render(reading);
+    } catch (error) {
+      reading.end();
+      throw !isRetryable(error) && (await this.#isTorn(reading).catch(() => false)) ? SUPERSEDED : error;
+    }
+    reading.end();
+    if (await this.#isTorn(reading)) throw SUPERSEDED;
+    return value;
+  }
+
+  /** With true, another render is due, on the state that was read. Throws `CallError`. */
+  async #isTorn({ state }: Reading): Promise<boolean> {
+    const isOpen = this.#closing === undefined && this.#oneState.isOpen(state);
+    const changed = isOpen ? await this.#oneState.prove(state) : [];
+    this.#isPinned = changed.length > 0;
+    if (this.#status.deliveredAtMs === undefined) this.#start?.forget(changed);
+    // A source may have moved on before the render took its pinned version.
+    if (this.#isPinned || [...state].some(([source, version]) => source.version !== version)) this.#wake();
+    return this.#isPinned;
+  }
+
+  #announce(names: KeptNames, { isComplete }: Reading): void {
+    if (!isComplete) names.carryOver();
+    const { vanished } = names;
+    const news = [...vanished].filter(([key]) => !this.#announced.has(key)).map(([, name]) => name);
+    this.#announced = new Set(vanished.keys());
+    if (news.length > 0) this.#consumer.vanished?.(describeVanished(news));
   }
 
   #record(error: Error | undefined): void {
@@ -257,7 +308,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
 
   /** A source that was `seen` and not `delivered` is still followed. */
   #keepOnly(delivered: Versions, seen: Versions, overlapMs: number): void {
-    this.#around.reports.set(this, this.reportAs, reportsOf(delivered));
+    this.#around.reports.set(this, this.reportAs, [...reportsOf(delivered), ...(this.#names?.reports ?? [])]);
     const used = new Set([...delivered.values()].map((version) => version?.credential));
     for (const credential of this.#held) if (!used.has(credential)) this.#release(credential, overlapMs);
     for (const source of this.#joined) {

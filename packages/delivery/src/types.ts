@@ -1,5 +1,12 @@
 /** What consumers of a delivery give and receive. */
-import type { ConsumerName, HttpConnection, HttpParts, JsonObject, LoginMethod } from "@strongroom/client/http";
+import type {
+  ConsumerName,
+  HeldSecret,
+  HttpConnection,
+  HttpParts,
+  JsonObject,
+  LoginMethod,
+} from "@strongroom/client/http";
 import type { Clock, Entropy, Random, Timers } from "@strongroom/runtime";
 
 export interface DeliveryOptions {
@@ -80,8 +87,10 @@ export interface Reader {
 }
 
 export interface ListOptions extends Pick<SecretOptions, "kvVersion"> {
-  /** The consumer reads all secrets of the folder, so a rollout covers the set of their names. */
+  /** The consumer reads all secrets of the folder, so it reports the folder, and a rollout covers the set of their names. */
   readonly readsAll?: boolean | undefined;
+  /** A name that vanishes from a KV folder stays listed, and `secret` goes on returning its last version in this render. */
+  readonly keeps?: boolean | undefined;
 }
 
 export interface SecretOptions {
@@ -109,6 +118,8 @@ export interface Secret {
   readonly renewable: boolean;
   /** The whole response as it was sent, with `auth`, `warnings` and the exact digits of numbers. */
   readonly json: string;
+  /** The version of a KV secret or a static role, as the cluster takes it in a report. */
+  readonly report?: HeldSecret | undefined;
 }
 
 /** All members are in PEM. */
@@ -143,7 +154,7 @@ export interface SubscriptionStatus {
   /** `pending` lasts until the first delivery or failure. */
   readonly state: "pending" | "current" | "failing" | "closed";
   readonly error: Error | undefined;
-  /** The reason why the last delivery may not be current: a credential has ended, or the cluster cannot confirm a value. */
+  /** The reason why the last delivery may not be current: a credential has ended, a name has vanished, or the cluster cannot confirm a value. */
   readonly doubt?: Error | undefined;
   /** True if something that the last delivery has read has changed since. */
   readonly isOutdated?: boolean;

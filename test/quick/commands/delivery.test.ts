@@ -73,6 +73,7 @@ describe("render", () => {
         input: missingKey.replaceAll("{{", "<").replaceAll("}}", ">"),
       },
       { line: "render -error-on-missing-key -", input: missingKey },
+      { line: "render -error-on-missing-key=false -", input: missingKey },
       { line: "render -", input: PASSWORD, token: await site.token("narrow", { "secret/data/other": "read" }) },
     );
     expect(shown).toMatchInlineSnapshot(`
@@ -89,10 +90,13 @@ describe("render", () => {
       ! Cannot render: the template, line 1, column 1: an "end" has no "if", "range" or "with".
       exit 1
       $ render -left-delimiter=< -right-delimiter=> -
-      <no value>
+      ! Cannot render: the template, line 1, column 30: the map has no key "pin".
+      exit 1
       $ render -error-on-missing-key -
       ! Cannot render: the template, line 1, column 33: the map has no key "pin".
       exit 1
+      $ render -error-on-missing-key=false -
+      <no value>
       $ render -
       ! The request for secret/db failed: read secret/data/db: permission denied
       exit 2"

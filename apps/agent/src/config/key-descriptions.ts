@@ -26,7 +26,10 @@ const TEMPLATE_SOURCE: Keys = {
   source: "The file with the template, in place of `contents`.",
   left_delimiter: ["The text that opens an action.", "`{{`"],
   right_delimiter: ["The text that closes an action.", "`}}`"],
-  error_on_missing_key: ["Fails the rendering if it uses a key that the secret lacks.", "`false`"],
+  error_on_missing_key: [
+    "With `true`, even the test of a key that the secret lacks fails the rendering. With `false`, such a key prints `<no value>`.",
+    "only a test may use it",
+  ],
   sandbox_path: "The folder outside of which the template's functions may not use files.",
   function_denylist: "The functions that the template may not call.",
   function_blacklist: "An old name of `function_denylist`.",
@@ -217,6 +220,10 @@ export const AGENT_BLOCKS: readonly BlockDescription[] = [
       lease_renewal_threshold: [
         "The share of its lifetime after which a credential is renewed or replaced, from 0.05. Lower it to outlast a longer outage. A higher one has no effect.",
         "two thirds",
+      ],
+      apply_removals: [
+        "Drops a removed key or secret from files and variables at once, and not at the next start.",
+        "`false`",
       ],
       exit_on_retry_failure: [
         "Exits with 1 after `num_retries` failures in a row, and at once for a mistake in a template.",

@@ -10,7 +10,7 @@ export interface TemplateSource {
   readonly text: { readonly contents: string } | { readonly file: string };
   readonly leftDelimiter: string | undefined;
   readonly rightDelimiter: string | undefined;
-  readonly errorOnMissingKey: boolean;
+  readonly errorOnMissingKey: boolean | undefined;
   readonly sandboxPath: string | undefined;
   readonly functionDenylist: readonly string[];
 }
@@ -56,6 +56,7 @@ export interface TemplateConfig extends TemplateSource {
 
 export interface TemplateSettings {
   readonly exitsOnRetryFailure: boolean;
+  readonly appliesRemovals: boolean;
   readonly pollMs: number | undefined;
   readonly overlapMs: number;
   /** The share of a credential's lifetime after which it is renewed or replaced, if that is earlier than usual. */
@@ -110,6 +111,7 @@ export function readTemplateSettings(section: Section): TemplateSettings {
   section.ignore({ max_connections_per_host: "the agent keeps at most 64 connections to a node" });
   return {
     exitsOnRetryFailure: section.boolean("exit_on_retry_failure") ?? false,
+    appliesRemovals: section.boolean("apply_removals") ?? false,
     pollMs: section.delayMs("static_secret_render_interval"),
     overlapMs: section.delayMs("lease_overlap") ?? TIMEOUT_MS,
     renewalShare: readRenewalShare(section),
@@ -150,7 +152,7 @@ function readSource(section: Section, name: string): TemplateSource {
     text: file === undefined ? { contents: contents ?? section.fail("needs contents or source") ?? "" } : { file },
     leftDelimiter: section.text("left_delimiter"),
     rightDelimiter: section.text("right_delimiter"),
-    errorOnMissingKey: section.boolean("error_on_missing_key") ?? false,
+    errorOnMissingKey: section.boolean("error_on_missing_key"),
     sandboxPath: section.text("sandbox_path"),
     functionDenylist: [...(section.texts("function_denylist") ?? []), ...(section.texts("function_blacklist") ?? [])],
   };

@@ -1,5 +1,5 @@
 /** Keeps the files of one `template` block current. */
-import type { Reader } from "@strongroom/delivery";
+import type { PartedReader } from "@strongroom/delivery";
 import { sha256Hex } from "@strongroom/runtime/node";
 import type { Reaction, TemplateConfig } from "../config/template-config.ts";
 import type { Rendered } from "../templates/index.ts";
@@ -45,7 +45,7 @@ export class FileTarget extends Target<Rendered> {
     return this.#config.reaction !== undefined && this.#parts.owed.has(this.name);
   }
 
-  protected override async render(reader: Reader): Promise<Rendered> {
+  protected override async render(reader: PartedReader): Promise<Rendered> {
     const { reactions, templates } = this.#parts;
     reactions.setRendering(this, true);
     try {

@@ -2,17 +2,20 @@
 
 import { closeSync, openSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { type Origin, parseObject, type Reader, readFolder } from "@strongroom/delivery";
+import { Causes } from "@strongroom/client/http";
+import { type Named, type Origin, type Part, type PartedReader, parseObject, readFolder } from "@strongroom/delivery";
 import { fitsVariable, Program } from "@strongroom/delivery/host";
 import { loadsCodeHere, MODE, mergeEnvironments, variableKey } from "@strongroom/os";
 import { asError } from "@strongroom/runtime";
-import { folderVariables } from "@strongroom/variables";
+import { TemplateError } from "@strongroom/template";
+import { suppliedBy } from "@strongroom/variables";
 import type { ExecConfig, TemplateSource } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import type { SavedText } from "../host/persistent-cache.ts";
 import { exitOf } from "../host/program-exit.ts";
 import type { Rendered } from "../templates/index.ts";
 import { Target, type TargetParts } from "./target.ts";
+import { TemplateMistake } from "./template-set.ts";
 import type { Plan } from "./units.ts";
 
 interface ProgramParts extends TargetParts {
@@ -25,6 +28,8 @@ interface ProgramParts extends TargetParts {
 }
 
 type Variables = Readonly<Record<string, string>>;
+/** The result of an `env_template`, with what it has read. */
+type Result = Named<{ readonly rendered: Rendered; readonly versions: Part["versions"] }>;
 
 /** All variables are one subscription, so that a user name and its password cause one restart. */
 export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
@@ -32,6 +37,7 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
   readonly #sources: readonly TemplateSource[];
   readonly #parts: ProgramParts;
   #running: { readonly program: Program; readonly variables: Variables; isStopping: boolean } | undefined;
+  readonly #causes = new Causes();
   #savedText: string | undefined;
   /** True while the program runs with old variables, because it must not be restarted. */
   #isBehind = false;
@@ -77,11 +83,10 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     return !this.#isBehind;
   }
 
-  protected override async render(reader: Reader): Promise<ReadonlyMap<string, Rendered>> {
+  protected override async render(reader: PartedReader): Promise<ReadonlyMap<string, Rendered>> {
     await this.#parts.filesWritten;
-    const rendered = new Map<string, Rendered>();
-    for (const source of this.#sources) rendered.set(source.name, await this.#parts.templates.render(source, reader));
-    for (const [name, value] of await this.#folderVariables(reader)) {
+    const rendered = await this.#templateVariables(reader);
+    for (const [name, { value }] of await this.#folderVariables(reader)) {
       if (rendered.has(name)) continue;
       if (loadsCodeHere(name, value)) {
         throw new AgentError(
@@ -93,12 +98,49 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     return rendered;
   }
 
-  async #folderVariables(reader: Reader): Promise<ReadonlyMap<string, string>> {
+  /** A template that no longer fits its secrets keeps its last result, so that the others still get new values. */
+  async #templateVariables(reader: PartedReader): Promise<Map<string, Rendered>> {
+    const { templates, logger } = this.#parts;
+    const fresh = new Map<string, Result>();
+    const failed: { readonly source: TemplateSource; readonly part: Part; readonly error: Error }[] = [];
+    for (const source of this.#sources) {
+      const part = reader.part();
+      try {
+        const value = { rendered: await templates.render(source, part), versions: part.versions };
+        fresh.set(source.name, { value, secret: { path: "the secrets of its env_template" } });
+        this.#causes.forget(source);
+      } catch (error) {
+        if (!(error instanceof TemplateMistake || error instanceof TemplateError)) throw error;
+        failed.push({ source, part, error });
+      }
+    }
+    const results = reader.keep("templates", fresh);
+    for (const { source, part, error } of failed) {
+      const last = results.get(source.name);
+      if (last === undefined) throw error;
+      part.fallBack(last.value.versions);
+      if (this.#causes.isNew(error, source)) logger.error("the template failed", { template: source.name, error });
+    }
+    return new Map(Array.from(results, ([name, { value }]) => [name, value.rendered]));
+  }
+
+  async #folderVariables(reader: PartedReader): Promise<ReadonlyMap<string, Named<string>>> {
     const { envFolders } = this.#config;
     const secrets = await Promise.all(envFolders.map((folder) => readFolder(reader, folder)));
     const empty = envFolders.find((_, i) => secrets[i]?.length === 0);
-    if (empty !== undefined) throw new AgentError(`the folder ${empty} has no secrets`);
-    return folderVariables(secrets.flat(), { keyOf: variableKey });
+    const keeps = this.#running !== undefined && !this.#parts.appliesRemovals;
+    if (empty !== undefined && !keeps) throw new AgentError(`the folder ${empty} has no secrets`);
+    const fresh = suppliedBy([{ secrets: secrets.flat(), isFolder: true }], { keyOf: variableKey });
+    return reader.keep<Named<string>>("variables", fresh, this.#resumedVariables());
+  }
+
+  /** The variables of folders that a program has which was started from the cache. */
+  #resumedVariables(): ReadonlyMap<string, Named<string>> {
+    const secret = { path: this.#config.envFolders.join(" or ") };
+    const isOfFolder = ([name]: readonly [string, string]): boolean =>
+      !this.#sources.some((each) => each.name === name);
+    const variables = Object.entries(this.#running?.variables ?? {}).filter(isOfFolder);
+    return new Map(variables.map(([name, value]) => [name, { value, secret }]));
   }
 
   protected override plan(rendered: ReadonlyMap<string, Rendered>): Plan {

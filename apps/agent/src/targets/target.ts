@@ -4,7 +4,7 @@ import {
   type Delivery,
   isRetryable,
   type Origin,
-  type Reader,
+  type PartedReader,
   type Rollout,
   type Subscription,
 } from "@strongroom/delivery";
@@ -22,6 +22,8 @@ export interface TargetParts extends Parts {
   readonly templates: TemplateSet;
   readonly units: Units;
   readonly kept: KeptFiles;
+  /** A name that vanishes is removed at once, and not at the next start. */
+  readonly appliesRemovals: boolean;
   /** Called when the target's progress may have changed. */
   readonly onChange: () => void;
   /** Called when it fails because the cluster is unavailable. */
@@ -116,7 +118,7 @@ export abstract class Target<Value> implements Member {
   }
 
   start(delivery: Delivery, rollout: Rollout): void {
-    const { units, metrics, logger, onChange, onOutage } = this.#parts;
+    const { units, metrics, logger, onChange, onOutage, appliesRemovals } = this.#parts;
     const causes = new Causes();
     this.#subscription = delivery.subscribe<Value>({
       render: (reader) => this.render(reader),
@@ -127,6 +129,12 @@ export abstract class Target<Value> implements Member {
       },
       isInEffect: () => this.isInEffect,
       startsIn: () => rollout,
+      appliesRemovals,
+      vanished: (removed) =>
+        logger.warn("removed values are kept until the agent is started again", {
+          template: this.name,
+          removed,
+        }),
       failed: (error) => {
         metrics.failures.add();
         const attempt = this.progress.failures;
@@ -175,7 +183,7 @@ export abstract class Target<Value> implements Member {
     this.#parts.onChange();
   }
 
-  protected abstract render(reader: Reader): Promise<Value>;
+  protected abstract render(reader: PartedReader): Promise<Value>;
   protected abstract plan(value: Value): Plan;
 
   #hindrance(): Error | undefined {

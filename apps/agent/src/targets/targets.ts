@@ -46,7 +46,7 @@ export class Targets {
     const onChange = (): void => this.#review();
     const gate: Gate = (change, apply) => this.#turns?.pass(change, apply) ?? apply();
     const units = new Units({ ...parts, gate, members: () => this.#all, onChange });
-    const shared = { ...parts, templates, units, onChange };
+    const shared = { ...parts, templates, units, onChange, appliesRemovals: config.templateSettings.appliesRemovals };
     const forProgram = {
       saved: parts.cache?.part("variables"),
       filesWritten: this.#filesWritten.promise,

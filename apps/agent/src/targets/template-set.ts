@@ -1,6 +1,6 @@
 /** The compiled templates of a configuration. */
 import { readFileSync } from "node:fs";
-import type { Reader } from "@strongroom/delivery";
+import type { KeepingReader, Reader } from "@strongroom/delivery";
 import { asError, asUtf8, present } from "@strongroom/runtime";
 import { TemplateError, textOf } from "@strongroom/template";
 import type { TemplateConfig, TemplateSource } from "../config/template-config.ts";
@@ -38,12 +38,12 @@ export class TemplateSet {
   }
 
   /** Throws `TemplateMistake`, or an error that a later attempt may not meet. */
-  async render(source: TemplateSource, reader: Reader): Promise<Rendered> {
+  async render(source: TemplateSource, reader: KeepingReader): Promise<Rendered> {
     const { clock, entropy, environment: env } = this.#parts;
     const template = this.#templateOf(source);
     let missesSecret = false;
     const noting: Reader = {
-      list: (path) => reader.list(path),
+      list: (...args) => reader.list(...args),
       certificate: (...args) => reader.certificate(...args),
       secret: async (...args) => {
         const secret = await reader.secret(...args);
@@ -54,6 +54,7 @@ export class TemplateSet {
     try {
       return await renderTemplate(template, {
         reader: noting,
+        keep: reader.keep,
         clock,
         entropy,
         env,

@@ -55,10 +55,40 @@ describe("renderTemplate", () => {
     await expect(render('{{ secret "away" }}')).rejects.toBe(AWAY);
   });
 
-  it("fails on a missing key only if it is told to", async () => {
-    const source = '{{ (secret "kv/a").Data.user }}';
-    expect((await render(source)).text).toBe("<no value>");
-    await expect(render(source, { errorOnMissingKey: true })).rejects.toThrow('no key "user"');
+  const withKeys = (body: string, settings = {}) => render(`{{ with (secret "kv/a").Data }}${body}{{ end }}`, settings);
+
+  it.each([
+    "{{ .user }}",
+    "{{ .user.name }}",
+    '{{ index . "user" }}',
+    '{{ printf "%s" .user }}',
+    "{{ .user | toJSON }}",
+    "{{ $name := .user }}{{ $name }}",
+    "{{ or .other .user }}",
+    "{{ sprig_coalesce .user .other }}",
+    "{{ range .user }}{{ end }}",
+  ])("fails for the missing key in %s", async (body) => {
+    await expect(withKeys(body)).rejects.toThrow('the map has no key "user"');
+  });
+
+  it.each([
+    "{{ if .user }}{{ .user }}{{ else }}none{{ end }}",
+    '{{ with index . "user" }}{{ . }}{{ else }}none{{ end }}',
+    '{{ or .user "none" }}',
+    '{{ .user | sprig_default "none" }}',
+    '{{ if and (not .user) (ne .user "x") }}none{{ end }}',
+    "{{ range .user }}{{ else }}none{{ end }}",
+  ])("lets %s test a missing key", async (body) => {
+    expect((await withKeys(body)).text).toBe("none");
+  });
+
+  it("names no missing key that the template has computed", async () => {
+    await expect(withKeys("{{ index . .password }}")).rejects.toThrow(/the map has no such key$/);
+  });
+
+  it("prints a missing key, or refuses its test, if it is told to", async () => {
+    expect((await withKeys("{{ .user }}", { errorOnMissingKey: false })).text).toBe("<no value>");
+    await expect(withKeys("{{ if .user }}{{ end }}", { errorOnMissingKey: true })).rejects.toThrow('no key "user"');
   });
 
   it("reads the environment", async () => {

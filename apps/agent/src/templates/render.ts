@@ -88,12 +88,14 @@ export async function renderTemplate(template: AgentTemplate, parts: RenderParts
 }
 
 function start({ settings }: AgentTemplate, parts: RenderParts, certificate: Rendering["certificate"]): Rendering {
-  const { clock, entropy, env, reader } = parts;
-  return { clock, entropy, env, reader, settings, certificate, files: new Map(), inputs: new Map() };
+  const { clock, entropy, env, reader, keep } = parts;
+  return { clock, entropy, env, reader, keep, settings, certificate, files: new Map(), inputs: new Map() };
 }
 
 function run({ parsed, settings }: AgentTemplate, context: Rendering): Promise<string> {
-  return renderAsync(parsed, null, { context, missingKey: settings.errorOnMissingKey === true ? "error" : "zero" });
+  const { errorOnMissingKey: isError } = settings;
+  const written = isError ? "error" : "zero";
+  return renderAsync(parsed, null, { context, missingKey: isError === undefined ? "testable" : written });
 }
 
 /** A trial writes nothing to the server. */
@@ -111,7 +113,7 @@ async function trial(
         : Promise.reject(new FunctionError("a trial does not write")),
   };
   try {
-    const bytes = bytesOf(await run(template, { ...rendering, reader }));
+    const bytes = bytesOf(await run(template, { ...rendering, reader, keep: undefined }));
     const { destination } = template.settings;
     return [...(await completeFiles(rendering)), ...(destination === undefined ? [] : [{ path: destination, bytes }])];
   } catch {

@@ -1,5 +1,5 @@
 /** `secret`, `optionalSecret`, `secrets` and `pkiCert`, with the fields that they have in Vault's agent. */
-import type { JsonObject, Secret } from "@strongroom/delivery";
+import { type JsonObject, keptKeysOf, type Secret } from "@strongroom/delivery";
 import { trimAround } from "@strongroom/runtime";
 import {
   type Call,
@@ -19,6 +19,7 @@ import {
 } from "@strongroom/template";
 import { named } from "./host-functions.ts";
 import { certificatesIn, keysIn } from "./pem-blocks.ts";
+import { SecretKeys } from "./secret-keys.ts";
 import type { Rendering } from "./types.ts";
 
 /** One request counts as this many steps, so that a loop cannot send more than 20,000. */
@@ -34,17 +35,17 @@ export const SECRET_FUNCTIONS: Functions<Rendering> = {
     if (secret === undefined && pairs.length > 0) return null;
     if (secret === undefined) throw new FunctionError(`no secret exists at ${named(path, context)}`);
     budget.spend(0, secret.json.length);
-    return structOf(secret);
+    return structOf(secret, path, context);
   }),
   optionalSecret: fn(["string"], async ({ budget, context }: Call<Rendering>, path) => {
     budget.spend(REQUEST_STEPS);
     const secret = await context.reader.secret(pathOf(path));
     budget.spend(0, secret?.json.length);
-    return secret === undefined ? null : structOf(secret);
+    return secret === undefined ? null : structOf(secret, path, context);
   }),
   secrets: fn(["string"], async ({ budget, context }: Call<Rendering>, path) => {
     budget.spend(REQUEST_STEPS);
-    const names = path === "" ? [] : await context.reader.list(pathOf(path));
+    const names = path === "" ? [] : await context.reader.list(pathOf(path), { keeps: true });
     return names.length === 0 ? NIL_LIST : names;
   }),
   pkiCert: variadic(["string"], "string", async ({ budget, context }: Call<Rendering>, path, ...pairs) => {
@@ -84,7 +85,7 @@ function parametersOf(pairs: readonly string[]): JsonObject {
 }
 
 /** Each call gets its own copy, because `mergeMap` and `sprig_set` change maps. */
-function structOf(secret: Secret): Struct {
+function structOf(secret: Secret, path: string, context: Rendering): Struct {
   const body = membersOf(secret.json === "" ? null : parseJson(secret.json));
   const auth = membersOf(body.value("auth"));
   const wrapping = membersOf(body.value("wrap_info"));
@@ -93,7 +94,7 @@ function structOf(secret: Secret): Struct {
     LeaseID: secret.leaseId,
     LeaseDuration: body.integer("lease_duration"),
     Renewable: secret.renewable,
-    Data: body.map("data"),
+    Data: dataOf(body.map("data"), secret, path, context),
     Warnings: body.list("warnings"),
     Auth:
       body.value("auth") &&
@@ -114,6 +115,15 @@ function structOf(secret: Secret): Struct {
         WrappedAccessor: wrapping.text("wrapped_accessor"),
       }),
   });
+}
+
+function dataOf(data: Map<string, Value>, secret: Secret, path: string, { keep }: Rendering): Value {
+  const values = secret.kvVersion === 2 ? data.get("data") : data;
+  if (keep === undefined || secret.kvVersion === undefined || !(values instanceof Map)) return data;
+  const keys = new SecretKeys(values, () =>
+    keptKeysOf(keep, pathOf(path), secret).map(([key, value]) => [key, parseJson(JSON.stringify(value))]),
+  );
+  return secret.kvVersion === 2 ? new Map(data).set("data", keys) : keys;
 }
 
 /** Reads the members of an object as Go does: one that is missing has the zero of its type. */

@@ -1,4 +1,4 @@
-import type { Certificate, JsonObject, Reader } from "@strongroom/delivery";
+import type { Certificate, JsonObject, Keep, Reader } from "@strongroom/delivery";
 import type { Template, World } from "@strongroom/template";
 import type { OutputFile } from "../host/output-file.ts";
 
@@ -10,6 +10,7 @@ export interface TemplateSettings {
   readonly destination?: string | undefined;
   readonly leftDelimiter?: string | undefined;
   readonly rightDelimiter?: string | undefined;
+  /** With true a template may not even test a missing key, and with false it may also print one. */
   readonly errorOnMissingKey?: boolean | undefined;
   /** The folder outside of which `file` and `writeToFile` fail. */
   readonly sandboxPath?: string | undefined;
@@ -26,6 +27,8 @@ export interface AgentTemplate {
 
 export interface RenderParts extends World {
   readonly reader: Reader;
+  /** Set if the rendering replaces an earlier one, whose names must not vanish. */
+  readonly keep?: Keep | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** All templates of the agent. One may hold a certificate and another its key. */
   readonly templates?: readonly AgentTemplate[] | undefined;
@@ -37,7 +40,7 @@ export interface CertificateRequest {
 }
 
 /** The context of the functions during one rendering. */
-export interface Rendering extends World, Pick<RenderParts, "env"> {
+export interface Rendering extends World, Pick<RenderParts, "env" | "keep"> {
   readonly settings: TemplateSettings;
   readonly reader: Pick<Reader, "secret" | "list">;
   readonly certificate: (request: CertificateRequest) => Promise<Certificate>;

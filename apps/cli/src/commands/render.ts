@@ -4,6 +4,7 @@ import { auth } from "@strongroom/delivery";
 import { requireUnix } from "@strongroom/os";
 import { StrongroomError } from "@strongroom/runtime";
 import { attempt, EXIT, LocalError, RemoteError } from "../errors.ts";
+import { switchValue } from "../input/flags.ts";
 import { commandError, openDelivery } from "../run/open-delivery.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";
 
@@ -23,14 +24,18 @@ Credentials that the template requests are real, also with -dry-run. Their lease
       help: "Mode of the file of -out. Default: that of the existing file, or 0600.",
     },
     "dry-run": { kind: "switch", help: "Print the result, and only name the files that would be written." },
-    "error-on-missing-key": { kind: "switch", help: "Fail for a missing key, instead of printing <no value>." },
+    "error-on-missing-key": {
+      kind: "string",
+      value: "BOOL",
+      help: "With true, even the test of a missing key fails. With false, it prints <no value>. Default: only a test may use it.",
+    },
     "left-delimiter": { kind: "string", value: "TEXT", help: "Text that opens an action.", default: "{{" },
     "right-delimiter": { kind: "string", value: "TEXT", help: "Text that closes an action.", default: "}}" },
     "sandbox-path": { kind: "string", value: "DIRECTORY", help: "Confine file and writeToFile to this directory." },
   },
   async run(context, { readConnection, flags, positional: [file = ""] }) {
     const { terminal, environment } = context;
-    const { out, perms = "0600", "dry-run": isDry } = flags;
+    const { out, perms = "0600", "dry-run": isDry, "error-on-missing-key": isStrict } = flags;
     if (!/^0?[0-7]{3}$/.test(perms)) throw new LocalError(`Invalid -perms "${perms}": give a mode such as 0640.`);
     if (out === undefined && flags.perms !== undefined) throw new LocalError("-perms needs -out=FILE.");
     if (flags.perms !== undefined) requireUnix("-perms", "Only you can read the file there.");
@@ -40,7 +45,7 @@ Credentials that the template requests are real, also with -dry-run. Their lease
       name: file === "-" ? "the template" : file,
       leftDelimiter: flags["left-delimiter"],
       rightDelimiter: flags["right-delimiter"],
-      errorOnMissingKey: flags["error-on-missing-key"],
+      errorOnMissingKey: isStrict === undefined ? undefined : switchValue("error-on-missing-key", isStrict),
       sandboxPath: flags["sandbox-path"],
     };
     const connection = readConnection();

@@ -30,7 +30,7 @@ export const run: Command = defineCommand({
   usage: "[options] [PATH…] -- COMMAND [ARGUMENT…]",
   description: `Runs a command with secrets in its environment. Each key becomes a variable; characters that a name cannot contain become "_". If you name several secrets with the same key, the last one applies.
 
-run has two modes. Once, the default, it reads each secret at the start, and renews a leased one, such as a database user, up to its maximum TTL. Following, with -on-change, it also watches the secrets, replaces leases in time, and restarts or signals the command when a value changes. A secret or folder whose new value cannot be used keeps its last one, and the others go on. In both modes, run says when a credential of the command has ended, and revokes the leases at its end.
+run has two modes. Once, the default, it reads each secret at the start, and renews a leased one, such as a database user, up to its maximum TTL. Following, with -on-change, it also watches the secrets, replaces leases in time, and restarts or signals the command when a value changes. A secret or folder whose new value cannot be used keeps its last one, and the others go on. A variable whose key or secret is removed keeps its last value until run is started again, unless you give -apply-removals. In both modes, run says when a credential of the command has ended, and revokes the leases at its end.
 
 A PATH that ends in / passes all secrets of that folder, without its subfolders. If two secrets in folders would set the same variable, run fails and names both. With -override the later folder applies instead, so an environment can inherit common values. The key "value" sets a variable with the name of its secret: secret/shop/PORT sets PORT.
 
@@ -48,7 +48,7 @@ With -method, run logs in by itself. While the command runs, "strongroom consume
 
 With -on-change, -cache or -start-timeout, a request waits 5s for a node unless you set VAULT_CLIENT_TIMEOUT. One for a credential waits longer while its node is healthy.
 
-Only the following mode has -stop-timeout, -splay, -group and the options of a group. To restart several instances in turn, give them the same -group and the same login. If one is not healthy afterwards, the rest are not restarted.
+Only the following mode has -apply-removals, -stop-timeout, -splay, -group and the options of a group. To restart several instances in turn, give them the same -group and the same login. If one is not healthy afterwards, the rest are not restarted.
 
   strongroom run secret/app -- node server.js
   strongroom run secret/shop/ -- node server.js
@@ -100,6 +100,7 @@ Only the following mode has -stop-timeout, -splay, -group and the options of a g
       login: login ?? (given.token === undefined ? undefined : stored),
       follows: following !== undefined,
       keepsFirstValues: following?.keepsFirstValues === true,
+      appliesRemovals: following?.appliesRemovals === true,
       startTimeoutMs,
       overlapMs: stopTimeoutMs + OVERLAP_MS,
       sharesToken: flags["keep-token"],

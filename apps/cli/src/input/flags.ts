@@ -150,7 +150,7 @@ function declarationOf(name: string, declarations: FlagDeclarations): FlagDeclar
 }
 
 /** Parses a boolean like Go, as scripts for Vault expect. */
-function switchValue(name: string, value: string): boolean {
+export function switchValue(name: string, value: string): boolean {
   if (/^(1|t|true)$/i.test(value)) return true;
   if (/^(0|f|false)$/i.test(value)) return false;
   throw new LocalError(`Invalid value "${value}" for flag -${name}: use true or false.`);

@@ -102,8 +102,9 @@ export class CacheFile {
 
 /** Values are saved as text, which keeps the exact digits of numbers. */
 function savedForm({ secrets, reports }: SourceValue): SourceValue {
-  const texts = secrets.map(({ path, data }) => ({
+  const texts = secrets.map(({ path, data, report }) => ({
     path,
+    report,
     data: Object.fromEntries(Object.entries(data).map(([key, value]) => [key, variableText(key, value)])),
   }));
   return { secrets: texts, reports };

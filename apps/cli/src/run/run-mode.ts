@@ -21,6 +21,7 @@ export interface Following {
   readonly reaction: Reaction;
   /** True for a signal without files, since the environment of a running program cannot change. */
   readonly keepsFirstValues: boolean;
+  readonly appliesRemovals: boolean;
   /** Undefined if the program reacts at once. */
   readonly rollout: RolloutSettings | undefined;
 }
@@ -31,6 +32,10 @@ export const FOLLOWING_FLAGS = {
     value: "ACTION",
     values: ["restart", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGINT", "SIGQUIT", "SIGTERM"],
     help: "Follow the secrets, and react to a change: restart, or a signal such as SIGHUP. A signal brings new values only with -files.",
+  },
+  "apply-removals": {
+    kind: "switch",
+    help: "Take a variable from the running command when its key is removed. Default: it keeps its last value.",
   },
   "stop-timeout": {
     kind: "string",
@@ -73,10 +78,18 @@ export function modeFrom(flags: ModeFlags & { readonly files: boolean }): Mode {
   const [reaction, stopTimeoutMs, rollout] = [reactionFrom(flags), stopTimeoutFrom(flags), rolloutFrom(flags)];
   if (reaction === undefined) {
     if (rollout !== undefined) throw new LocalError("-group and -splay need -on-change.");
+    if (flags["apply-removals"]) throw new LocalError("-apply-removals needs -on-change.");
     return { kind: "once", stopTimeoutMs };
   }
   const keepsFirstValues = reaction !== "restart" && !flags.files;
-  return { kind: "following", stopTimeoutMs, reaction, keepsFirstValues, rollout };
+  return {
+    kind: "following",
+    stopTimeoutMs,
+    reaction,
+    keepsFirstValues,
+    appliesRemovals: flags["apply-removals"],
+    rollout,
+  };
 }
 
 function reactionFrom({ "on-change": given }: ModeFlags): Reaction | undefined {

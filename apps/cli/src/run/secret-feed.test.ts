@@ -2,8 +2,10 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startTestServer } from "@strongroom/api/testing";
-import { auth, type Rollout } from "@strongroom/delivery";
-import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
+import { auth, type DeliveryParts, type Rollout } from "@strongroom/delivery";
+import { HttpClient, type HttpResponse } from "@strongroom/network/http";
+import { fromUtf8, utf8 } from "@strongroom/runtime";
+import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { authOf } from "@strongroom/system/testing";
@@ -37,6 +39,7 @@ async function open() {
     token = rootChild,
     cache = undefined as CacheFile | undefined,
     rollout = undefined as object | undefined,
+    parts = undefined as DeliveryParts | undefined,
   }) => {
     const connection = { address: new URL(at), caCertificates: [], token, timeoutMs: 20_000 } as Partial<Connection>;
     const feed = new SecretFeed({
@@ -48,12 +51,24 @@ async function open() {
       cache,
       sharesToken: false,
       openRollout: rollout && (() => rollout as Rollout),
+      ...(parts && { parts }),
       warn: (text) => warnings.push(text),
     });
     onTestFinished(() => feed.close());
     return feed;
   };
   return { node, folder, put, warnings, feedOf };
+}
+
+/** The real world, in which `around` decides when a request is sent, and what it returns. */
+function partsWith(around: (url: string, send: () => Promise<HttpResponse>) => Promise<HttpResponse>): DeliveryParts {
+  const client = new HttpClient();
+  const http: DeliveryParts["http"] = () => ({
+    send: (request) => around(String(request.url), () => client.send(request)),
+    open: (request) => client.open(request),
+    close: () => client.close(),
+  });
+  return { clock: nodeClock, timers: nodeTimers, random: nodeRandom, entropy: nodeEntropy, http };
 }
 
 describe("SecretFeed", () => {
@@ -139,6 +154,53 @@ it("follows the secrets that are added to a folder", async () => {
   await expect.poll(() => Object.fromEntries(variables)).toEqual({ password: "first", API_KEY: "k" });
 });
 
+it("keeps what a start from the cache has got, and caches no secret that is deleted", async () => {
+  const { node, folder, put, feedOf } = await open();
+  const options = { path: join(folder, "cache"), key: "key", scopes: ["one"], maxAgeMs: Number.POSITIVE_INFINITY };
+  const cache = new CacheFile(options, { clock: nodeClock, entropy: nodeEntropy });
+  await put({ other: "1" }, "other");
+  await feedOf({ path: "secret/", cache }).start();
+  await node.call("delete", "secret/data/app");
+  await put({ other: "2" }, "other");
+  let isDown = true;
+  const parts = partsWith(async (_, send) => (isDown ? { status: 500, headers: {}, body: utf8("{}") } : send()));
+  const feed = feedOf({ path: "secret/", cache, follows: true, parts });
+  let variables = await feed.start();
+  feed.onChange = async (next) => {
+    variables = next;
+  };
+  isDown = false;
+  await expect.poll(() => Object.fromEntries(variables)).toEqual({ password: "first", other: "2" });
+  expect(Object.fromEntries(cache.load().variables)).toEqual({ other: "2" });
+});
+
+describe.each([
+  ["a server with lists in a batch", false],
+  ["a server without them", true],
+])("a change of several secrets between two reads, on %s,", (_, dropsLists) => {
+  it.each([
+    ["new values", { a: { A: "2" }, b: { B: "2" } }, { A: "2", B: "2" }],
+    ["a new secret", { a: { A: "2" }, c: { C: "2" } }, { A: "2", B: "1", C: "2" }],
+    ["a key that moves", { a: { D: "2" }, b: { A: "2", B: "2" } }, { A: "2", B: "2", D: "2" }],
+  ])("arrives whole with %s", async (_name, change, expected) => {
+    const { node, put, feedOf } = await open();
+    await put({ A: "1" }, "f/a");
+    await put({ B: "1" }, "f/b");
+    const writes = Object.fromEntries(
+      Object.entries(change).map(([name, data]) => [`secret/data/f/${name}`, { data }]),
+    );
+    const hasRead = Promise.withResolvers<void>();
+    const changed = hasRead.promise.then(() => node.call("update", "sys/batch-write", { body: { writes } }));
+    const parts = partsWith(async (url, send) => {
+      if (url.endsWith("/data/f/b")) await changed;
+      const response = await send();
+      if (url.endsWith("/data/f/a")) hasRead.resolve();
+      return dropsLists ? { ...response, body: utf8(fromUtf8(response.body).replace('"lists"', '"other"')) } : response;
+    });
+    expect(Object.fromEntries(await feedOf({ path: "secret/f/", parts }).start())).toEqual(expected);
+  });
+});
+
 describe("a source that fails", () => {
   async function follow(path: string, secrets: Readonly<Record<string, object>>) {
     const world = await open();
@@ -153,7 +215,6 @@ describe("a source that fails", () => {
   }
 
   it.each([
-    ["loses a key", "db", { user: "v", renamed: "q" }, 'has no key "pw"'],
     ["has a value that is too long", "db", { user: "v", pw: "x".repeat(200_000) }, "too long"],
     ["gets a copy of a secret", "one/copy", { A: "a" }, "both set A"],
     ["gets a variable of another folder", "one/env", { A: "x", B: "x" }, "both set B"],
@@ -168,6 +229,13 @@ describe("a source that fails", () => {
     await put({ B: "c" }, "two/env");
     await has({ U: "u", P: "p", A: "a", B: "c", password: "second" });
     expect(warnings).toEqual([expect.stringContaining(reason)]);
+  });
+
+  it("keeps a named key that is removed, and takes the others of its secret", async () => {
+    const { put, has, warnings } = await follow("U=secret/db#user P=secret/db#pw", { db: { user: "u", pw: "p" } });
+    await put({ user: "v", renamed: "q" }, "db");
+    await has({ U: "v", P: "p" });
+    expect(warnings).toEqual(["P is gone from secret/db. The command keeps what is gone until run is started again."]);
   });
 
   it("does not hold up a variable that moves between two other folders", async () => {

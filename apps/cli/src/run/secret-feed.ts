@@ -37,6 +37,8 @@ interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "ov
   readonly startTimeoutMs?: number;
   /** `onChange` cannot give the program new values, so its reports and credentials stay those of its start. */
   readonly keepsFirstValues?: boolean;
+  /** A variable that vanishes is removed at once, and not at the next start. */
+  readonly appliesRemovals?: boolean;
   /** The program receives the token. */
   readonly sharesToken: boolean;
   readonly openRollout: ((feed: SecretFeed) => Rollout) | undefined;
@@ -46,6 +48,7 @@ interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "ov
 }
 
 const KEEPS_SECRETS = "The command keeps its current secrets. ";
+const KEEPS_NAMES = "The command keeps what is gone until run is started again.";
 /** Changes within this time cause one update. */
 const SETTLE_MS = 250;
 /** The pause between two attempts of a start that waits for the cluster. */
@@ -132,12 +135,14 @@ export class SecretFeed {
 
   /** Returns the first values, from the cache if the cluster is unavailable. Throws `RemoteError` and `LocalError`. */
   async start(): Promise<Variables> {
-    const { connection, cache, follows, warn } = this.#options;
+    const { connection, cache, follows, appliesRemovals, warn } = this.#options;
     const subscription = this.delivery.subscribe<Renewal>({
       render: (reader) => this.#render(reader),
       deliver: (renewal, handover) => this.#deliver(renewal, handover),
       isInEffect: () => this.#isInEffect,
       ended: ({ path }) => warn(`The credential from ${path} has ended, but the command still has it.`),
+      vanished: (description) => warn(`${description}. ${KEEPS_NAMES}`),
+      appliesRemovals,
       failed: (error) => this.#failed(error),
       startsIn: () => (this.#hasStarted ? undefined : this.rollout()),
     });
@@ -184,7 +189,7 @@ export class SecretFeed {
   }
 
   async #render(reader: PartedReader): Promise<Renewal> {
-    const { connection, sources, names, cache } = this.#options;
+    const { connection, sources, names, cache, appliesRemovals = false } = this.#options;
     if (this.#hasStarted) await sleep(this.#time.timers, SETTLE_MS);
     if (this.token === undefined) {
       await this.delivery.authenticated().catch(async (thrown: unknown) => {
@@ -194,11 +199,11 @@ export class SecretFeed {
     const how = { delivery: this.delivery, connection, isCached: cache !== undefined, isStart: !this.#hasStarted };
     const isOfLogin = (error: unknown): boolean => this.#isOfLogin(error);
     const read = (part: Reader, source: Source) => readSource(part, source, { ...how, isOfLogin });
-    return renewValues(reader, { sources, options: names, read }, this.#last);
+    return renewValues(reader, { sources, options: names, appliesRemovals, read }, this.#last);
   }
 
   async #deliver(renewal: Renewal, handover: Handover): Promise<void> {
-    const { variables, bySource, failures } = renewal;
+    const { variables, bySource, forStart, failures } = renewal;
     for (const [key, { path, error }] of failures) {
       this.#dropCacheAfter(error);
       if (isTemporary(error) || this.#isOfLogin(error)) continue;
@@ -206,7 +211,7 @@ export class SecretFeed {
     }
     const refusals = this.#refusals;
     const save = (): void => {
-      if (failures.size === 0 && this.#refusals === refusals) this.#updateCache((cache) => cache.save(renewal));
+      if (forStart !== undefined && this.#refusals === refusals) this.#updateCache((cache) => cache.save(forStart));
     };
     // A start from the cache takes no turn, so the cache of a group has only values that have passed one.
     const group = this.#rollout?.start === undefined ? undefined : this.#rollout;

@@ -1,8 +1,7 @@
 /** Reads the secrets of one source of `run`, and words a failure for the command line. */
 import { PermissionDeniedError } from "@strongroom/client/http";
-import { type Delivery, type Reader, readFolder, valuesOf } from "@strongroom/delivery";
+import { type Delivery, type Reader, type ReportedValues, readFolder, valuesOf } from "@strongroom/delivery";
 import { asError } from "@strongroom/runtime";
-import type { NamedValues } from "@strongroom/variables";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { commandError, commandErrorOfLogin } from "./open-delivery.ts";
@@ -23,7 +22,7 @@ export async function readSource(
   reader: Reader,
   source: Source,
   options: ReadOptions,
-): Promise<readonly NamedValues[]> {
+): Promise<readonly ReportedValues[]> {
   const { path, single } = source;
   const worded: Pick<Reader, "list" | "secret"> = {
     list: (name, ...rest) => reader.list(name, ...rest).catch((error: unknown) => fail(error, name, "LIST", options)),
@@ -69,7 +68,7 @@ async function readSecret(
   reader: Pick<Reader, "secret">,
   { path, version }: Source,
   { isCached }: ReadOptions,
-): Promise<NamedValues> {
+): Promise<ReportedValues> {
   const query = version === undefined ? undefined : { version };
   const secret = await reader.secret(path, query, { isName: true, method: "GET" });
   // Other engines ignore the version, and return their current value.
@@ -89,5 +88,6 @@ async function readSecret(
   }
   // The time until a static role rotates differs at each read, which must not restart the program.
   const changing = secret?.kvVersion === undefined && "last_vault_rotation" in values ? "ttl" : undefined;
-  return { path, data: Object.fromEntries(Object.entries(values).filter(([key]) => key !== changing)) };
+  const data = Object.fromEntries(Object.entries(values).filter(([key]) => key !== changing));
+  return { path, data, report: secret?.report };
 }

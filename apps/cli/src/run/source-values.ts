@@ -1,15 +1,23 @@
 /**
  * Renews the values of a program source by source. A source is a secret or a folder, with all arguments that name it, so a
  * user and its password never come from two versions. One whose new value cannot be used keeps its last, and stops no other.
+ * A variable that vanishes from a source keeps its last value, while the others of that source change.
  */
-import type { HeldSecret, Part, PartedReader, Reader } from "@strongroom/delivery";
+import type { HeldSecret, Part, PartedReader, Reader, ReportedValues } from "@strongroom/delivery";
 import { asError, present } from "@strongroom/runtime";
-import type { NamedValues } from "@strongroom/variables";
-import { isFolder, type Source, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
+import {
+  isFolder,
+  type Source,
+  type SourceOptions,
+  type Supply,
+  type Variables,
+  valuesIn,
+  variablesFrom,
+} from "./sources.ts";
 
 export interface SourceValue {
   /** Only the keys that the arguments ask for. */
-  readonly secrets: readonly NamedValues[];
+  readonly secrets: readonly ReportedValues[];
   readonly reports: readonly HeldSecret[];
   /** Missing in a value from the cache. */
   readonly versions?: Part["versions"];
@@ -22,6 +30,8 @@ export interface Values {
 }
 
 export interface Renewal extends Values {
+  /** What a start would get now, without the variables that are kept. Undefined if it would fail. */
+  readonly forStart: Values | undefined;
   /** The sources that keep their last value, by their key. */
   readonly failures: ReadonlyMap<string, { readonly path: string; readonly error: Error }>;
 }
@@ -29,13 +39,15 @@ export interface Renewal extends Values {
 interface Wanted {
   readonly sources: readonly Source[];
   readonly options: SourceOptions;
-  readonly read: (reader: Reader, source: Source) => Promise<readonly NamedValues[]>;
+  /** A variable that vanishes is removed. */
+  readonly appliesRemovals: boolean;
+  readonly read: (reader: Reader, source: Source) => Promise<readonly ReportedValues[]>;
 }
 
 /** Throws like `variablesFrom` if a source fails and there is no `last` value. */
 export async function renewValues(
   reader: PartedReader,
-  { sources, options, read }: Wanted,
+  { sources, options, appliesRemovals, read }: Wanted,
   last: Values["bySource"],
 ): Promise<Renewal> {
   const reads = new Map(
@@ -46,13 +58,14 @@ export async function renewValues(
     }),
   );
   const lastOf = (key: string): SourceValue => present(last.get(key), "each source has a last value");
-  const combine = (kept: ReadonlySet<string>): Promise<Variables> => {
-    const secretsOf = async (key: string): Promise<readonly NamedValues[]> =>
+  const keeps = last.size > 0 && !appliesRemovals;
+  const combine = (kept: ReadonlySet<string>): Promise<Supply> => {
+    const secretsOf = async (key: string): Promise<readonly ReportedValues[]> =>
       kept.has(key) ? lastOf(key).secrets : present(reads.get(key), "each source is read").secrets;
-    return variablesFrom((source) => secretsOf(keyOf(source)), sources, options);
+    return variablesFrom((source) => secretsOf(keyOf(source)), sources, { ...options, allowsMissingKeys: keeps });
   };
   let errors: ReadonlyMap<string, Error> = new Map();
-  const variables = await combine(new Set()).catch(async (error: unknown) => {
+  const supply = await combine(new Set()).catch(async (error: unknown) => {
     if (last.size === 0) throw error;
     errors = await findFailures([...reads.keys()], combine);
     return combine(new Set(errors.keys()));
@@ -69,7 +82,13 @@ export async function renewValues(
     bySource.set(key, lastOf(key));
     failures.set(key, { path, error });
   }
-  return { variables, bySource, failures };
+  const isCached = keeps && [...last.values()].every(({ versions }) => versions === undefined);
+  // A cache that was saved with other options may not fit these.
+  const cached = isCached ? await combine(new Set(reads.keys())).catch(() => undefined) : undefined;
+  const all = reader.keep("variables", supply, cached);
+  const canStart = failures.size === 0 && sources.every(({ single }) => !single || !all.get(single.name)?.isKept);
+  const forStart = canStart ? { variables: valuesIn(supply), bySource } : undefined;
+  return { variables: valuesIn(all), bySource, forStart, failures };
 }
 
 /**
@@ -99,10 +118,11 @@ function keyOf(source: Source): string {
   return JSON.stringify([source.path, source.version ?? 0, isFolder(source)]);
 }
 
-function keysFor(group: readonly Source[], secrets: readonly NamedValues[]): readonly NamedValues[] {
+function keysFor(group: readonly Source[], secrets: readonly ReportedValues[]): readonly ReportedValues[] {
   const isAsked = (key: string): boolean => group.some(({ single }) => single === undefined || single.key === key);
-  return secrets.map(({ path, data }) => ({
+  return secrets.map(({ path, data, report }) => ({
     path,
+    report,
     data: Object.fromEntries(Object.entries(data).filter(([key]) => isAsked(key))),
   }));
 }

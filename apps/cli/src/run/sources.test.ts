@@ -1,6 +1,6 @@
 import { folderVariables } from "@strongroom/variables";
 import { describe, expect, it } from "vitest";
-import { type SourceOptions, sourceOf, variablesFrom } from "./sources.ts";
+import { type SourceOptions, sourceOf, valuesIn, variablesFrom } from "./sources.ts";
 
 type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
@@ -11,7 +11,7 @@ async function variables(secrets: Secrets, paths: string, options: SourceOptions
     paths.split(" ").map(sourceOf),
     options,
   );
-  return Object.fromEntries(found);
+  return Object.fromEntries(valuesIn(found));
 }
 
 describe("a secret for each variable", () => {

@@ -1,15 +1,19 @@
 /** Turns the arguments PATH, FOLDER/ and NAME=PATH#KEY of `run`, and the references of its files, into variables. */
 
+import type { ReportedValues } from "@strongroom/delivery";
 import { fitsVariable } from "@strongroom/delivery/host";
 import { distinctVariables, loadsCodeHere } from "@strongroom/os";
 import { asError, present } from "@strongroom/runtime";
 import {
+  byRank,
   checkVariableName,
   keyVariables,
+  type LayerOptions,
   type NamedValues,
-  type VariableNames,
-  valueVariables,
-  variablesOf,
+  type Offer,
+  offersOf,
+  rankOfKeys,
+  type Supplied,
   variableText,
 } from "@strongroom/variables";
 import { isTemporary, LocalError, RemoteError } from "../errors.ts";
@@ -18,6 +22,8 @@ import { pathArgument } from "../input/path-arguments.ts";
 import { TOO_LONG } from "./run-program.ts";
 
 export type Variables = ReadonlyMap<string, string>;
+/** The variables, each with the secret that it comes from. */
+export type Supply = ReadonlyMap<string, Supplied<string, ReportedValues>>;
 
 const SINGLE_KEY = /^([^/=#]+)=(.+)#([^#]+)$/s;
 const CLASH_OF_FOLDERS = "Rename one key, or give -override to let the later folder apply.";
@@ -34,15 +40,15 @@ export interface Source {
   readonly place?: string;
 }
 
-export interface SourceOptions extends VariableNames {
+export interface SourceOptions extends LayerOptions {
   /** The program gets NAME_FILE instead of NAME. */
   readonly files?: boolean | undefined;
-  /** A later folder replaces the variables of an earlier one. */
-  readonly override?: boolean | undefined;
+  /** A named key that is missing sets no variable, and is no error. */
+  readonly allowsMissingKeys?: boolean | undefined;
 }
 
 /** Returns the secret of a source, or all secrets of a folder. */
-type Read = (source: Source) => Promise<readonly NamedValues[]>;
+type Read = (source: Source) => Promise<readonly ReportedValues[]>;
 
 export function isFolder({ path, single }: Source): boolean {
   return single === undefined && path.endsWith("/");
@@ -59,37 +65,34 @@ export function sourceOf(text: string): Source {
  * Reads the secrets that `sources` name as variables. Throws `RemoteError` if a read fails, and `LocalError` for an
  * unusable source or key.
  */
-export async function variablesFrom(
-  read: Read,
-  sources: readonly Source[],
-  options: SourceOptions,
-): Promise<Variables> {
+export async function variablesFrom(read: Read, sources: readonly Source[], options: SourceOptions): Promise<Supply> {
   const inFolders: (readonly NamedValues[])[] = [];
-  const defaults: Variables[] = [];
-  const reads = sources.map(async (source, i) => {
+  const reads = sources.map(async (source, at) => {
     const secrets = await read(source);
-    defaults[i] = valueVariables(source.single === undefined ? secrets : [], options);
-    if (!isFolder(source)) return variablesIn(present(secrets[0], "a missing secret is an error"), source, options);
-    inFolders[i] = secrets;
-    return keyVariables(secrets, options);
+    if (source.single !== undefined)
+      return offerOfKey(present(secrets[0], "a missing secret is an error"), source.single, at, options);
+    if (isFolder(source)) inFolders[at] = secrets;
+    return offersOf({ secrets, isFolder: isFolder(source) }, { at, of: sources.length }, options);
   });
   const found = await Promise.all(reads).catch(async (first: unknown) => {
     throw (await unresolved(sources, reads)) ?? first;
   });
   // A secret that is added to one folder must not replace a variable of another, unless the user has asked for that.
   if (options.override !== true) keyVariables(inFolders.flat(), options, CLASH_OF_FOLDERS);
-  const named = namedIn(sources);
-  const vetted = sources.flatMap((source, i) => {
-    const own = [...(options.override === true ? (defaults[i] ?? []) : []), ...(found[i] ?? [])];
-    if (source.single !== undefined) return own;
-    refuseCode(new Map(own), source.text, sources, options);
+  const vetted = sources.flatMap((source, at) => {
+    const offers = found[at] ?? [];
+    if (source.single !== undefined) return offers;
+    refuseCode(valuesIn(offers.filter(([, { rank }]) => rank >= 0)), source.text, sources, options);
     // Only the key that was named may set such a variable, whatever the order of the sources.
-    return own.filter(([name, value]) => !(named.has(name) && isCode(name, value, options)));
+    return offers.filter(([name, { value }]) => !isCode(name, value, options));
   });
-  const fallbacks = defaults.flatMap((each) => [...each]).filter(([name, value]) => !isCode(name, value, options));
-  const variables = distinctVariables([...fallbacks, ...vetted]);
-  if (options.files === true || [...variables].every(([name, value]) => fitsVariable(name, value))) return variables;
+  const supply = distinctVariables(byRank(vetted));
+  if (options.files === true || [...supply].every(([name, { value }]) => fitsVariable(name, value))) return supply;
   throw new LocalError(TOO_LONG);
+}
+
+export function valuesIn(supply: Iterable<readonly [string, Supplied]>): Variables {
+  return distinctVariables(Array.from(supply, ([name, { value }]) => [name, value] as const));
 }
 
 /**
@@ -112,18 +115,20 @@ export function refuseCode(
   }
 }
 
-function variablesIn({ data, path }: NamedValues, source: Source, options: SourceOptions): Variables {
-  if (source.single === undefined) return variablesOf(data, options);
-  const { name, key } = source.single;
-  if (!Object.hasOwn(data, key)) throw new LocalError(`${path} has no key ${JSON.stringify(key)}.`);
-  return new Map([[name, variableText(name, data[key])]]);
+function offerOfKey(
+  secret: ReportedValues,
+  { name, key }: NonNullable<Source["single"]>,
+  at: number,
+  { allowsMissingKeys }: SourceOptions,
+): readonly Offer<ReportedValues>[] {
+  const { data, path } = secret;
+  if (Object.hasOwn(data, key)) return [[name, { value: variableText(name, data[key]), secret, rank: rankOfKeys(at) }]];
+  if (allowsMissingKeys === true) return [];
+  throw new LocalError(`${path} has no key ${JSON.stringify(key)}.`);
 }
 
 /** Returns an error that names each failed reference with its line. An outage is not the fault of a line. */
-async function unresolved(
-  sources: readonly Source[],
-  reads: readonly Promise<Variables>[],
-): Promise<Error | undefined> {
+async function unresolved(sources: readonly Source[], reads: readonly Promise<unknown>[]): Promise<Error | undefined> {
   if (sources.every(({ place }) => place === undefined)) return undefined;
   const failures = (await Promise.allSettled(reads)).flatMap((result, i) => {
     if (result.status === "fulfilled" || isTemporary(result.reason)) return [];

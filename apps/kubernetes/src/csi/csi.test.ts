@@ -89,6 +89,24 @@ describe("a mount", () => {
     );
   });
 
+  it("keeps the file of a key that is removed, while the others change", async () => {
+    const { cluster, mount, texts } = await start();
+    const objects = [
+      KEY,
+      { ...KEY, objectName: "hex", secretKey: "hex" },
+      { ...KEY, objectName: "all", secretKey: "" },
+    ];
+    await mount(objects);
+    cluster.put("app", { key: "two" });
+    await cluster.pass(1);
+    expect(await texts(objects)).toEqual(["two", "4A4b", expect.stringMatching(/"key":"two".*"hex":"4A4b"/)]);
+    cluster.put("app", undefined);
+    await cluster.pass(1);
+    expect(await texts(objects)).toEqual(["two", "4A4b", expect.stringMatching(/"key":"two".*"hex":"4A4b"/)]);
+    expect(cluster.reports.at(-1)?.secrets).toMatchObject([{ version: 1, kept: true }]);
+    await expect(mount(objects, { [UID]: "2" })).rejects.toThrow("there is no secret");
+  });
+
   it("has versions that follow the values, differ between pods and outlast a restart", async () => {
     const { cluster, program, endpoint, mount, texts } = await start();
     const versionOf = async (uid: string, through = mount) =>

@@ -76,7 +76,7 @@ export class Pod {
     const id = JSON.stringify([settings, objects]);
     if (target.served?.id !== id && target.pending?.id !== id) {
       const replaced = target.pending;
-      target.pending = { id, login, volume: new Volume(login.delivery, objects) };
+      target.pending = { id, login, volume: new Volume(login.delivery, objects, this.#logger) };
       this.#drop(replaced);
     }
     const variant = (target.served?.id === id ? target.served : target.pending) as Variant;

@@ -1,6 +1,6 @@
 /** The files of one volume, kept current between the driver's polls. */
 import type { Delivery, Subscription } from "@strongroom/delivery";
-import { present } from "@strongroom/runtime";
+import { type Logger, present } from "@strongroom/runtime";
 import { readFiles, type VolumeFile } from "./contents.ts";
 import type { SecretObject } from "./objects.ts";
 
@@ -10,9 +10,10 @@ export class Volume {
   #runningPolls = 0;
   #nextPoll = Promise.withResolvers<void>();
 
-  constructor(delivery: Delivery, objects: readonly SecretObject[]) {
+  constructor(delivery: Delivery, objects: readonly SecretObject[], logger: Logger) {
     this.#subscription = delivery.subscribe({
       render: (reader) => readFiles(reader, objects),
+      vanished: (removed) => logger.warn("removed values are kept until the pod is replaced", { removed }),
       deliver: async (files) => {
         // The pod uses a replaced credential until the driver asks again, so its overlap must not begin before that.
         if (this.#runningPolls === 0) await this.#nextPoll.promise;

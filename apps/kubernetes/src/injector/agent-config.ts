@@ -74,6 +74,7 @@ export function readAgentConfig(annotations: Annotations, parts: ConfigParts): A
     template_config: {
       // A sidecar that ends during an outage could not renew its leases afterwards.
       exit_on_retry_failure: annotations.boolean("template-config-exit-on-retry-failure") ?? !isSidecar,
+      apply_removals: annotations.boolean("template-config-apply-removals"),
       static_secret_render_interval: annotations.duration("template-static-secret-render-interval"),
     },
     log_level: annotations.choice("log-level", LOG_LEVEL_NAMES),

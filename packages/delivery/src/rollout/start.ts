@@ -82,7 +82,7 @@ export class Start {
 
   /** Returns the list of a folder for the first delivery. `present` finds its secrets that are not deleted. Throws like `choose`. */
   chooseNames(source: Source, newest: Version, present: () => Promise<readonly string[]>): Promise<Version> {
-    const path = source.wanted.folder ?? "";
+    const path = source.wanted.folder?.path ?? "";
     return this.#chosen.getOrInsertComputed(source, () =>
       present().then((names) => this.#decideNames(newest, { path, names })),
     );
