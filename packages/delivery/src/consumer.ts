@@ -23,6 +23,8 @@ export interface Consumer<Value> {
   vanished?(description: string): void;
   /** With true, the reader keeps no name that has vanished. */
   readonly appliesRemovals?: boolean | undefined;
+  /** True while the target is unhealthy after its turn. A name that vanishes then is not kept: an undo removes what was added. */
+  hasFailedTurn?(): boolean;
   /** Shortens the delivery's `pollMs` for the secrets of this consumer. */
   readonly pollMs?: number | undefined;
   /** Replaces the delivery's `consumer` in the reports of this one. */

@@ -22,24 +22,30 @@ export type Keep = <Entry extends Named>(
   initial?: ReadonlyMap<string, Entry>,
 ) => ReadonlyMap<string, Entry>;
 
+interface Removals {
+  readonly appliesRemovals?: boolean | undefined;
+  hasFailedTurn?(): boolean;
+}
+
 /** The sets of names of one render. */
 export class KeptNames {
   readonly #sets = new Map<string, ReadonlyMap<string, Named>>();
   /** Those of the last delivery. Undefined if removals apply at once. */
   readonly #held: ReadonlyMap<string, ReadonlyMap<string, Named>> | undefined;
+  /** With true, only the names that are kept already stay. */
+  readonly #isUndone: boolean;
 
-  constructor(
-    delivered: KeptNames | undefined,
-    { appliesRemovals = false }: { appliesRemovals?: boolean | undefined },
-  ) {
-    if (!appliesRemovals) this.#held = delivered === undefined ? new Map() : delivered.#sets;
+  constructor(delivered: KeptNames | undefined, consumer: Removals) {
+    if (consumer.appliesRemovals !== true) this.#held = delivered === undefined ? new Map() : delivered.#sets;
+    this.#isUndone = consumer.hasFailedTurn?.() === true;
   }
 
   readonly keep: Keep = (id, fresh, initial) => {
     if (this.#held === undefined) return fresh;
     // A consumer uses an ID for one type of entry.
     const held = (this.#held.get(id) as typeof fresh | undefined) ?? initial;
-    const names = held === undefined ? fresh : keepVanished(held, fresh);
+    const staying = new Map([...(held ?? [])].filter(([, { isKept }]) => isKept === true || !this.#isUndone));
+    const names = keepVanished(staying, fresh);
     this.#sets.set(id, names);
     return names;
   };

@@ -130,6 +130,7 @@ export abstract class Target<Value> implements Member {
       isInEffect: () => this.isInEffect,
       startsIn: () => rollout,
       appliesRemovals,
+      hasFailedTurn: () => rollout.hasFailed,
       vanished: (removed) =>
         logger.warn("removed values are kept until the agent is started again", {
           template: this.name,

@@ -154,6 +154,24 @@ it("follows the secrets that are added to a folder", async () => {
   await expect.poll(() => Object.fromEntries(variables)).toEqual({ password: "first", API_KEY: "k" });
 });
 
+it("drops an added secret that is deleted after a failed turn, and still keeps what it has kept", async () => {
+  const { node, put, warnings, feedOf } = await open();
+  const rollout = { hasFailed: false, close() {} };
+  await put({ other: "1" }, "other");
+  const feed = feedOf({ path: "secret/", follows: true, rollout });
+  let variables = await feed.start();
+  feed.onChange = async (next) => {
+    variables = next;
+    rollout.hasFailed = next.has("bad");
+  };
+  await node.call("delete", "secret/data/app");
+  await expect.poll(() => warnings).toHaveLength(1);
+  await put({ bad: "1" }, "added");
+  await expect.poll(() => rollout.hasFailed).toBe(true);
+  await node.call("delete", "secret/data/added");
+  await expect.poll(() => Object.fromEntries(variables)).toEqual({ password: "first", other: "1" });
+});
+
 it("keeps what a start from the cache has got, and caches no secret that is deleted", async () => {
   const { node, folder, put, feedOf } = await open();
   const options = { path: join(folder, "cache"), key: "key", scopes: ["one"], maxAgeMs: Number.POSITIVE_INFINITY };

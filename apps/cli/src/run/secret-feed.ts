@@ -143,6 +143,7 @@ export class SecretFeed {
       ended: ({ path }) => warn(`The credential from ${path} has ended, but the command still has it.`),
       vanished: (description) => warn(`${description}. ${KEEPS_NAMES}`),
       appliesRemovals,
+      hasFailedTurn: () => this.#rollout?.hasFailed === true,
       failed: (error) => this.#failed(error),
       startsIn: () => (this.#hasStarted ? undefined : this.rollout()),
     });

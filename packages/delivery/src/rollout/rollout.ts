@@ -106,6 +106,11 @@ export class Rollout {
     return !this.#hasFailed;
   }
 
+  /** True from a turn that has failed until the next one succeeds. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
+  }
+
   /**
    * Waits for a turn, calls `apply`, waits until the instance is healthy, and gives the turn back. An unhealthy instance
    * stops the rollout, but is no error. Throws the error of `apply`, and the reason of the change's signal.
