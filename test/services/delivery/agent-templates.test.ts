@@ -54,6 +54,11 @@ afterAll(async () => {
   rmSync(home, { recursive: true, force: true });
 });
 
+/** These samples print a missing key, which only the other agents allow by default. */
+function settingOf(name: string): string {
+  return ["defaults", "odd-keys"].includes(name) ? "error_on_missing_key = false" : "";
+}
+
 /** Logs in, renders each template to `out/NAME` in the folder, and exits. Returns the files in `out`. */
 async function runAgent(
   [program = "", ...args]: readonly string[],
@@ -73,7 +78,7 @@ async function runAgent(
       }
     }
     ${Object.keys(templates)
-      .map((name) => `template {\n source = "${name}.tpl"\n destination = "out/${name}"\n}`)
+      .map((name) => `template {\n source = "${name}.tpl"\n destination = "out/${name}"\n ${settingOf(name)}\n}`)
       .join("\n")}`;
   const inputs = { "agent.hcl": config, "role-id": "app", "secret-id": secret_id, "header.txt": " # generated\n" };
   for (const [name, text] of Object.entries(inputs)) writeFileSync(join(cwd, name), text);

@@ -85,7 +85,7 @@ describe.concurrent("run", { timeout: 240_000 }, () => {
     const first = expect.stringMatching(/^first v-/);
     await program.prints(first);
     await put(name, { renamed: "second" });
-    await program.warns('has no key "value"');
+    await program.warns(`V is gone from secret/${name}`);
     await world.server.ask("POST", `sys/leases/revoke-prefix/database/creds/${name}`, {});
     await program.prints(first, first);
     const user = program.lines()[1]?.split(" ")[1];
