@@ -10,6 +10,7 @@ import { backupJobs } from "./backup/backup-job.ts";
 import { accountIn } from "./budgets/budgets.ts";
 import { Hold } from "./budgets/pool.ts";
 import { enterNamespace, isBehindSeal, lockedBy, type Namespace, ownerId, ROOT_NAMESPACE } from "./common/namespace.ts";
+import { findRehearsal, isRehearsed } from "./common/rehearsal-row.ts";
 import { IDENTITY_MOUNT_UUID, SYSTEM_SCOPE, scopesOf } from "./common/system-scope.ts";
 import type { CoreServices } from "./endpoint/services.ts";
 import { JobKeeper } from "./jobs/job-keeper.ts";
@@ -127,6 +128,7 @@ function mountOwner(services: SchedulerServices, namespace: Namespace, mount: Mo
     scope: mount.scope,
     kinds: (mount.backend.jobs ?? []).map((kind) => inCore(services, namespace, mount, kind)),
     view: (tx) => services.mounts.storage(tx, mount),
+    isRehearsed: (tx) => isRehearsed(findRehearsal(services.identities.rows, tx), namespace, mount.entry.path),
   };
 }
 

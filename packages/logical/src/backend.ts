@@ -14,7 +14,13 @@ import type { ExposureHooks } from "./exposure.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import type { FormHints } from "./form.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
-import type { ImportedLeaseHooks, ImportedLogin, ImportedSecretIdHooks, VaultLogin } from "./imported.ts";
+import type {
+  ImportedLeaseHooks,
+  ImportedLogin,
+  ImportedSecretIdHooks,
+  RehearsalHooks,
+  VaultLogin,
+} from "./imported.ts";
 import type { IrrevocableHooks } from "./irrevocable-credential.ts";
 import type { CredentialHooks } from "./issued-credential.ts";
 import type { JobKind } from "./job.ts";
@@ -299,6 +305,8 @@ export interface Backend {
   readonly importedSecretIds?: ImportedSecretIdHooks;
   /** Set by an engine whose leases a complete move brings. */
   readonly importedLeases?: ImportedLeaseHooks;
+  /** Set by a backend with credentials that outlast tokens and leases, so that a move can discard its rehearsal. */
+  readonly rehearsal?: RehearsalHooks;
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**

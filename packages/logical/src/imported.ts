@@ -4,6 +4,7 @@ import { refused } from "./errors.ts";
 import type { Internal, TokenGrant } from "./grant.ts";
 import type { Caller, RequestContext } from "./request.ts";
 import type { LogicalStorage } from "./storage.ts";
+import type { Times } from "./times.ts";
 
 /** The `internal_data` that Vault's backend has stored with a lease. A member of another type counts as absent. */
 export class VaultData {
@@ -89,10 +90,25 @@ export interface VaultSecretId {
 }
 
 export interface ImportedSecretIdHooks {
-  /** Stores or updates one. Returns undefined if it was destroyed here. Throws `LogicalError` before any write. */
+  /** Stores or updates one. Returns undefined if it was destroyed here before the move. Throws `LogicalError` before any write. */
   put(storage: LogicalStorage, secretId: VaultSecretId, move: string): CredentialHandle | undefined;
   exists(storage: LogicalStorage, handle: CredentialHandle): boolean;
   remove(storage: LogicalStorage, handle: CredentialHandle): void;
+}
+
+/** What a mount keeps of the rehearsal of a move, besides tokens and leases (ADR 148). */
+export interface RehearsalHooks {
+  /** The credentials that each import ends. */
+  readonly issued?: {
+    /** A plural, such as "secret IDs". */
+    readonly noun: string;
+    /** Yields those that were issued here after the log time `sinceMs`. */
+    list(storage: LogicalStorage, sinceMs: number): AsyncIterable<CredentialHandle>;
+    /** Ends one, which may be gone already. */
+    discard(context: Times & { readonly storage: LogicalStorage }, handle: CredentialHandle): void;
+  };
+  /** Returns the paths of the objects whose credentials the old server has not given. An import replaces those of its copies. */
+  readonly changed?: (storage: LogicalStorage) => Promise<readonly string[]>;
 }
 
 /** Throws `LogicalError` if `move` has brought the thing, and the old server still spends or ends it. */

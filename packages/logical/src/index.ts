@@ -120,6 +120,7 @@ export {
   type ImportedLeaseHooks,
   type ImportedLogin,
   type ImportedSecretIdHooks,
+  type RehearsalHooks,
   requireCutOver,
   VaultData,
   type VaultLease,

@@ -74,6 +74,8 @@ interface RunningJob<Context> extends JobRule {
    * decides for each row. A test copy runs only these jobs, and those that need only storage.
    */
   readonly isLocal?: true | ((storage: RowReader, name: string) => boolean);
+  /** Set if the job changes nothing in the systems that it calls. The other jobs without `isLocal` wait during the rehearsal of a move. */
+  readonly onlyReads?: true;
   /**
    * Does the job on the leader, and writes the row so that `plan` gives a later time. If the plan stays the same, the
    * result is the log time of the next run. A few jobs of a lane run at once. `signal` is aborted after a minute. A request

@@ -121,7 +121,7 @@ export interface OperationEffect<S extends FieldSchemas = FieldSchemas, Context 
    * and a `not-found` reach the client. Neither may call another system.
    */
   readonly rehearses?: true;
-  /** A rotation that a test copy may run, since it reaches another system only through a webhook, which a copy never calls. */
+  /** Its work after the commit changes no credential in another system, so a test copy and the rehearsal of a move may do it. */
   readonly isLocal?: true;
   /** The reason why the operation changes a row of routes whose gates it does not share, such as an index. */
   readonly sharesRows?: string;

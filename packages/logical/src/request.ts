@@ -128,6 +128,8 @@ export interface RequestContext extends Mounted, Times {
   readonly clusterVersion?: () => number;
   /** Returns the state of a complete move, or undefined if it was abandoned. The default is the move of the mount's namespace. */
   readonly importState?: (id?: string) => ImportState | undefined;
+  /** True if the mount is part of the rehearsal of an open move, which the next import discards. */
+  readonly isRehearsal?: () => boolean;
   /** The client that the request's token belongs to, or the job that writes. */
   readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */

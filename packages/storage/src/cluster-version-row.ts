@@ -25,6 +25,7 @@ export const VERSION_OF = {
   promotions: 13,
   proposers: 13,
   protections: 13,
+  rehearsals: 13,
   testCopy: 13,
   timelines: 13,
   trash: 13,

@@ -204,7 +204,8 @@ describe("an imported person who is made an administrator", () => {
   beforeEach(async () => {
     id = await addPerson("ann");
     await move();
-    await to.write("identity/group/name/strongroom-admins", { member_entity_ids: [id] });
+    const members = (await to.read("identity/group/name/strongroom-admins"))["member_entity_ids"] as string[];
+    await to.write("identity/group/name/strongroom-admins", { member_entity_ids: [...members, id] });
     await to.write("auth/userpass/users/ann/password", { password: "new" });
     ({ token } = await to.logIn("auth/userpass/login/ann", { password: "new" }));
   });

@@ -248,7 +248,7 @@ describe("a complete move of keys and passwords", () => {
     expect(await to.read("late/a")).toEqual({ key: "a" });
   });
 
-  it("follows the source's rotations and deletions, but keeps each secret that was set here", async () => {
+  it("follows the source's rotations and deletions, and replaces each secret that was set here", async () => {
     for (const name of ["aes256-gcm96", "hmac", "ed25519"]) {
       await from.write(`transit/keys/${name}/rotate`);
       await storeTransitKey(name);
@@ -269,27 +269,25 @@ describe("a complete move of keys and passwords", () => {
     });
     to.seen.length = 0;
     const report = await imported();
-    expect(report["gaps"]).toMatchObject({
-      "auth/ldap/config": has("its secret here was not written by this import, and is kept"),
-      "auth/userpass/users/ann": has("passwords that were left"),
-      "transit/keys/ed25519": has("keys that were left"),
-    });
-    expect(report["gaps"]).not.toHaveProperty("database/wal/2");
-    expect(countsOf(report)).toMatchObject({ "transit/ keys": [2, 0, 2], "ssh/ CA keys": [1, 0, 0] });
+    const eab = "pki/eab/22222222-2222-4222-8222-222222222222/made-here";
+    for (const path of ["auth/ldap/config", "auth/userpass/users/ann", "transit/keys/ed25519", "database/wal/2", eab])
+      expect(Object.keys(report["gaps"] as Body)).not.toContain(path);
+    expect(countsOf(report)).toMatchObject({ "transit/ keys": [3, 0, 1], "ssh/ CA keys": [1, 0, 0] });
     expect(
       to.seen.filter((one) => /^(?:update|delete) (?:rabbitmq|ssh|totp|database|auth|pki\/(?:eab|keys))/.test(one)),
     ).toEqual([
       "update database/static-roles/rotating",
       "update rabbitmq/config/connection",
+      "update auth/ldap/config",
       "update auth/userpass/users/ann/password",
       "delete pki/eab/22222222-2222-4222-8222-222222222222",
     ]);
     expect(await to.read("transit/keys/hmac")).toMatchObject({ latest_version: 3 });
     expect(await to.read("secret/data/app")).toMatchObject({ data: { key: "4" } });
-    await to.logIn("auth/userpass/login/ann", { password: "set here" });
+    await expect(to.logIn("auth/userpass/login/ann", { password: "set here" })).rejects.toThrow("invalid");
   });
 
-  it("brings back CA keys that were deleted here, and foresees the keys and secrets that were set here", async () => {
+  it("brings back CA keys that were deleted here, and foresees a key that was made here", async () => {
     await to.remove("pki/root", "ssh/config/ca");
     await to.write("ssh/config/ca", { key_type: "ed25519" });
     const connection = { connection_uri: from.address, username: "admin", password: "again" };
@@ -297,7 +295,7 @@ describe("a complete move of keys and passwords", () => {
     old.put({ "rabbitmq/config/connection": connection });
     const only = ["-only=pki/", "-only=ssh/", "-only=rabbitmq/"];
     const { gaps } = await imported("-plan", ...only);
-    expect(gaps).toMatchObject({ "rabbitmq/config/connection": has("is kept") });
+    expect(gaps).not.toHaveProperty(["rabbitmq/config/connection"]);
     expect(Object.values(gaps as Body)).toContainEqual(has("import again after: strongroom delete ssh/config/ca"));
     expect((await imported(...only))["gaps"]).toEqual(gaps);
     await to.remove("ssh/config/ca");

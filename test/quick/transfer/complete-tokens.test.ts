@@ -185,7 +185,7 @@ describe("a complete move of tokens, secret IDs and leases", () => {
     expect(await to.run(["cut-over", "-only=ssh/"])).toMatchObject({ code: 1, err: has("is cut over as a whole") });
   });
 
-  it("ends what the source has ended, revives nothing, and notices a change during the import", async () => {
+  it("ends what the source has ended, brings again what has ended here, and notices a change during the import", async () => {
     old.removeToken("counted");
     old.putSecretId("web", "lasting", null);
     old.putToken("late", { parent: oldId("child") });
@@ -200,9 +200,8 @@ describe("a complete move of tokens, secret IDs and leases", () => {
     };
     const report = await imported();
     expect(report["snapshot_outdated"]).toEqual(has("since the snapshot: 2 in sys/, 2 in auth/token/. Cut off"));
-    expect(leftOf(report, false)).toContain("auth/token/ 2 tokens: they have ended here since an earlier import");
-    expect(countsOf(report)).toMatchObject({ "ssh/ ended leases to revoke": [0, 2, 0] });
-    expect(await working("parent", "child", "late", "capped", "latest")).toEqual(["parent", "capped"]);
+    expect(countsOf(report)).toMatchObject({ "ssh/ ended leases to revoke": [0, 1, 0] });
+    expect(await working("parent", "child", "late", "capped", "latest")).toEqual(["parent", "child", "late", "capped"]);
     await expect(to.write("auth/token/lookup", { token: oldId("counted") })).rejects.toThrow("bad token");
     await expect(logIn("lasting")).rejects.toThrow("invalid");
   });

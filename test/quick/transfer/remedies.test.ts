@@ -57,6 +57,8 @@ beforeAll(async () => {
     "identity/entity/name/leaver": {},
   });
   await to.write("sys/audit/file", device("own", "stdout"));
+  // In a merge, more of what happens here stays, and so needs a remedy.
+  await to.write("sys/policies/acl/own", { policy: rule("a") });
   const { policy, archived_keys } = JSON.parse(atob(String((await from.read("transit/backup/key"))["backup"])));
   old.put({ "transit/policy/key": policy, "transit/archive/key": archived_keys, "kv/app": { key: "there" } });
   await old.storeMounts();

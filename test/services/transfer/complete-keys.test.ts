@@ -36,7 +36,6 @@ interface Report {
 }
 
 /** The objects that the test changes at both servers. */
-const CONFLICTS = ["auth/userpass/users/cy", "rabbitmq/config/connection", "transit/keys/chacha"];
 
 const home = mkdtempSync(join(tmpdir(), "strongroom-complete-keys-"));
 const provider = createServer((_request, response) => {
@@ -353,7 +352,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     }
   });
 
-  it("takes over what the source has changed, and keeps what was changed here", async () => {
+  it("takes over what the source has changed, and discards what was changed here", async () => {
     const { people, pki } = held;
     const oldToken = await identityToken(source);
     for (const key of ["chacha", "mac", "hourly", "ecdsa"]) await there("POST", `transit/keys/${key}/rotate`);
@@ -383,11 +382,12 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     expect(pending !== "").toBe(isVault);
 
     second = await imported("-delete", "-yes", `-snapshot=${file}`);
-    expect([second.code, gapsOf(second)], JSON.stringify(second.left)).toEqual([2, CONFLICTS]);
-    expect(countsOf(second, "transit/", "keys")).toEqual([8, 0, 1]);
+    expect([second.code, gapsOf(second)], JSON.stringify(second.left)).toEqual([0, []]);
+    expect(countsOf(second, "transit/", "keys")).toEqual([9, 0, 0]);
     expect(await here("GET", "transit/keys/mac")).toMatchObject({ latest_version: 3 });
-    expect(await here("POST", "transit/decrypt/chacha", { ciphertext })).toMatchObject({ plaintext: TEXT });
-    expect(await revokedSerials()).toHaveLength(2);
+    await expect(here("POST", "transit/decrypt/chacha", { ciphertext })).rejects.toThrow("400");
+    // One was issued here.
+    expect(await revokedSerials()).toHaveLength(3);
     await expect(here("LIST", "pki/eab")).rejects.toThrow("404");
     expect(Object.values((await here("LIST", "ssh/issuers"))["key_info"] ?? {})).toMatchObject([
       { is_default: true, public_key },
@@ -405,7 +405,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
       await logIn(ours, "cy", "here"),
       await logIn(ours, "cy", "there"),
     ];
-    expect(logins.map(Boolean)).toEqual([true, true, false]);
+    expect(logins.map(Boolean)).toEqual([true, false, true]);
   });
 
   it("rotates here after the cut-over, and finishes the source's rotation", async () => {
@@ -419,8 +419,6 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     await postgres.query("CREATE TABLE later ()");
     if (isVault) await here("POST", "ldap/static-role/batch", { pending_password: "begun-at-the-source" });
     const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root" };
-    const dismissed = await run(["bridge", "dismiss", ...Object.keys(second.gaps)], { environment });
-    expect(dismissed.code, dismissed.out + dismissed.err).toBe(0);
     const { code, out, err } = await run(["cut-over"], { environment });
     expect(code, out + err).toBe(0);
     const { password: current = "" } = await here("GET", "database/static-creds/batch");

@@ -181,14 +181,9 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
     for (const version of [1, 4]) await expect(valueHere("app/db", version)).rejects.toThrow("404");
     await ours.ask("POST", `${kv}/undelete/gone`, { versions: [1] });
     expect(await valueHere("gone", 1)).toBe("kept");
-    // The copies were changed here, so they differ until that is undone.
-    expect(await imported(source)).toMatchObject({
-      code: 2,
-      different: expect.arrayContaining([`${kv}/app/db`, `${kv}/gone`]),
-      gaps: { [`${kv}/different-secrets`]: expect.stringContaining(`${kv}/app/db`) },
-    });
-    await ours.ask("POST", `${kv}/delete/app/db`, { versions: [2, 3] });
-    await ours.ask("DELETE", `${kv}/data/gone`);
+    // The copies were changed here, so the next import replaces them.
+    expect(await imported(source)).toMatchObject({ code: 0, overwritten: [`${kv}/app/db`, `${kv}/gone`] });
+    await expect(valueHere("gone", 1)).rejects.toThrow("404");
   });
 
   it("has a gap for what the source has deleted and is still here, and for a namesake that was made here", async () => {

@@ -257,7 +257,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     ]);
   });
 
-  it("ends here what has ended there, and revives nothing that has ended here", async () => {
+  it("ends here what has ended there, and brings again what has ended here", async () => {
     await there("auth/token/revoke-orphan", { token: held("late") });
     await until(async () => !(await hasUser("late")));
     await there("auth/approle/role/web/secret-id/destroy", { secret_id: secretIds["late"] });
@@ -274,9 +274,9 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     expect(await move()).toMatchObject({ code: 0, gaps: [] });
     const statuses = await Promise.all(["late", "ours", "root", "freed"].map((name) => statusOf(name)));
     expect([...statuses, await statusOf("jwt", "kv/b"), await statusOf("jwt", "auth/token/lookup-self")]).toEqual([
-      403, 403, 403, 200, 403, 200,
+      403, 200, 403, 200, 403, 200,
     ]);
-    expect([(await logIn(ours, "late")).status, (await logIn(ours, "ours")).status]).toEqual([400, 400]);
+    expect([(await logIn(ours, "late")).status, (await logIn(ours, "ours")).status]).toEqual([400, 200]);
     expect((await call(ours, "sys/leases/lookup", { lease_id: leases["late"]?.lease_id })).status).toBe(400);
   });
 

@@ -64,6 +64,8 @@ it.each<[string, Sets, Sets]>([
   await expectHere(after);
   expect(await to.read("ldap/library/b/status")).toHaveProperty("lent.borrower_client_token");
 
+  await expect(to.write("ldap/library/a", { paused: false })).rejects.toThrow("a move is open");
+  await to.remove("sys/move");
   // A set that lends here may have the only copy of a password.
   for (const name of ["a", "b"]) await to.write(`ldap/library/${name}`, { paused: false });
   store(before);

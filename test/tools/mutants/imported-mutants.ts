@@ -4,12 +4,12 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const CORE = "packages/core/src";
 const TOKENS = "packages/system/src/import/imported-tokens.test.ts";
+const REHEARSAL = "test/quick/transfer/rehearsal.test.ts";
 const LEASES = "packages/system/src/import/imported-leases.test.ts";
 
 export const MOVED_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: `${CORE}/import/ledger.ts`, test: TOKENS }, [
     ["moved-older-snapshot", "an older snapshot is accepted", "snapshotIndex < newest", "false"],
-    ["moved-forgotten-end", "a token that was revoked here comes again", "if (!hasEndedHere) "],
   ]),
   ...mutantsOf({ file: `${CORE}/pipeline/administrator-guard.ts`, test: "test/quick/logins/administrators.test.ts" }, [
     [
@@ -32,6 +32,10 @@ export const MOVED_MUTANTS: readonly Mutant[] = [
   ]),
   ...mutantsOf({ file: `${CORE}/import/imported-tokens.ts`, test: TOKENS }, [
     ["moved-offboarded", "a later token of an offboarded client comes", "{ ...entry, creationTimeMs: 0 }", "entry"],
+  ]),
+  ...mutantsOf({ file: `${CORE}/import/rehearsal-tokens.ts`, test: REHEARSAL }, [
+    ["rehearsal-kept-tokens", "a token of the rehearsal stays", "rehearsal.mounts === undefined", "false"],
+    ["rehearsal-kept-child", "an administrator's test token stays", " && token.noIdentityPolicies !== true"],
   ]),
   ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: TOKENS }, [
     ["moved-doubled-uses", "both servers count the uses of a token", "numUses > 0 && move", "numUses < 0 && move"],

@@ -43,7 +43,7 @@ export const SLOW: string[] = [
   "kubernetes/{move,sealed-secrets,takeover}",
   "recovery/{backups,damaged-data,recover}",
   "seal/{ceremony-crash,seal-migration}",
-  "transfer/{complete-applications,complete-snapshot,cut-over,from-vault,import,transfer-options}",
+  "transfer/{complete-applications,complete-snapshot,cut-over,from-vault,import,rehearsal,transfer-options}",
 ].map((names) => `test/services/${names}.test.ts`);
 
 const ON_PODS = "test/long/pods/*.test.ts";

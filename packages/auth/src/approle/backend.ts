@@ -7,7 +7,7 @@ import { movedRoleLogin, renewedBy, roleHooks } from "../common/login-roles.ts";
 import { APPLICATION_LOGINS } from "./application-logins.ts";
 import { APPROLE_BRIDGE } from "./bridge.ts";
 import { isDestroyed } from "./destroyed-row.ts";
-import { IMPORTED_SECRET_IDS } from "./imported-secret-ids.ts";
+import { IMPORTED_SECRET_IDS, REHEARSED_SECRET_IDS } from "./imported-secret-ids.ts";
 import { SECRET_IDS } from "./issued-secret-ids.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathRole, pathRoleId, pathRoleList } from "./path-role.ts";
@@ -49,6 +49,7 @@ const approle: Backend = defineBackend({
   applicationLogins: APPLICATION_LOGINS,
   credentials: SECRET_IDS,
   importedSecretIds: IMPORTED_SECRET_IDS,
+  rehearsal: REHEARSED_SECRET_IDS,
   importedLogin(storage, { data, metadata }) {
     const name = (data.text("role_name") || (metadata.get("role_name") ?? "")).toLowerCase();
     return movedRoleLogin("role/", name, () => ({ name, number: ROLES.read(storage, name)?.number ?? "" }));

@@ -15,6 +15,11 @@ export function markDestroyed({ storage, mount, nowMs }: RequestContext, role: R
   ROW.write(storage, pathOf(role, accessor), { keepUntilMs: Math.floor(nowMs) + keptSeconds * 1000 });
 }
 
+/** Lets the logins with a secret ID be renewed that a move has brought again. */
+export function unmarkDestroyed(storage: LogicalStorage, role: RoleRow, accessor: string): void {
+  if (isDestroyed(storage, role, accessor)) storage.delete(pathOf(role, accessor));
+}
+
 export function isDestroyed(storage: Pick<LogicalStorage, "get">, role: RoleRow, accessor: string): boolean {
   return storage.get(pathOf(role, accessor)) !== undefined;
 }

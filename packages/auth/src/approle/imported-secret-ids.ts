@@ -3,14 +3,23 @@
  * those names, and the role keeps that key.
  */
 import { createHmac } from "node:crypto";
-import { type CredentialHandle, type ImportedSecretIdHooks, type LogicalStorage, refused } from "@strongroom/logical";
+import {
+  type CredentialHandle,
+  type ImportedSecretIdHooks,
+  type LogicalStorage,
+  type RehearsalHooks,
+  type RequestContext,
+  refused,
+} from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
+import { unmarkDestroyed } from "./destroyed-row.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import {
   deleteSecretId,
   findByAccessor,
   hashSecretId,
   isAccessor,
+  listAccessors,
   readSecretId,
   type SecretIdRow,
   writeSecretId,
@@ -41,12 +50,32 @@ export const IMPORTED_SECRET_IDS: ImportedSecretIdHooks = {
     const times = { creationMs, lastUpdatedMs, expirationMs, ttlSeconds };
     const row = { accessor, ...times, numUses, metadata, cidrList, tokenBoundCidrs, origin: found?.row.origin, move };
     writeSecretId(storage, role, hmac, row);
+    unmarkDestroyed(storage, role, accessor);
     return handle;
   },
   exists: (storage, handle) => find(storage, handle) !== undefined,
   remove(storage, handle) {
     const found = find(storage, handle);
     if (found !== undefined) deleteSecretId(storage, found.role, found.hash, found.row);
+  },
+};
+
+export const REHEARSED_SECRET_IDS: RehearsalHooks = {
+  issued: {
+    noun: "secret IDs",
+    async *list(storage, sinceMs) {
+      for (const [name, role] of await ROLES.all(storage)) {
+        for (const accessor of await listAccessors(storage, role)) {
+          const row = findByAccessor(storage, role, accessor)?.row;
+          // One without an origin comes from the old server.
+          if (row?.origin !== undefined && row.move === undefined && row.creationMs > sinceMs)
+            yield { role: name, number: role.number, accessor } satisfies Handle;
+          await storage.pacer.step();
+        }
+        await storage.pacer.step();
+      }
+    },
+    discard: ({ storage }, handle) => IMPORTED_SECRET_IDS.remove(storage, handle),
   },
 };
 
@@ -65,10 +94,14 @@ export function locateSecretId(
   return row === undefined || isSettled(storage, role, hash) ? own : { hash: hmac, row };
 }
 
-/** Deletes a secret ID that is destroyed or used up. The old server still has a moved one, so a bridge must not ask for it. */
-export function endSecretId(storage: LogicalStorage, role: RoleRow, hash: string, row: SecretIdRow): void {
-  deleteSecretId(storage, role, hash, row);
-  if (row.move !== undefined) settle(storage, role, row.accessor, { accessor: row.accessor });
+/**
+ * Deletes a secret ID that is destroyed or used up. The old server still has a moved one, so a bridge must not ask for it.
+ * In a rehearsal, the next import brings it again.
+ */
+export function endSecretId(context: RequestContext, role: RoleRow, hash: string, row: SecretIdRow): void {
+  deleteSecretId(context.storage, role, hash, row);
+  if (row.move !== undefined && !context.isRehearsal?.())
+    settle(context.storage, role, row.accessor, { accessor: row.accessor });
 }
 
 function find(storage: LogicalStorage, handle: CredentialHandle) {

@@ -95,9 +95,10 @@ function refusal({ storage }: RequestContext, lockout: Lockout | undefined): Log
 }
 
 /** The last use deletes the secret id. */
-function takeUse({ storage, nowMs }: RequestContext, role: RoleRow, hash: string, secret: SecretIdRow): void {
+function takeUse(context: RequestContext, role: RoleRow, hash: string, secret: SecretIdRow): void {
+  const { storage, nowMs } = context;
   if (secret.numUses === 0) return;
-  if (secret.numUses === 1) endSecretId(storage, role, hash, secret);
+  if (secret.numUses === 1) endSecretId(context, role, hash, secret);
   else
     rewriteSecretId(storage, role, hash, { ...secret, numUses: secret.numUses - 1, lastUpdatedMs: Math.floor(nowMs) });
 }

@@ -111,7 +111,7 @@ function endById(context: RequestContext, _request: unknown, fields: Fields<type
   const found = byId(context, name, secretId);
   if (found !== undefined) return end(context, found);
   const role = requireRole(context, name);
-  settle(context.storage, role, hashSecretId(context.storage, role, secretId.trim()));
+  if (!context.isRehearsal?.()) settle(context.storage, role, hashSecretId(context.storage, role, secretId.trim()));
   return { kind: "empty" };
 }
 
@@ -127,10 +127,9 @@ function endByAccessor(context: RequestContext, fields: Fields<typeof BY_ACCESSO
 }
 
 function end(context: RequestContext, found: Found): LogicalResponse {
-  const { storage, recordEnd } = context;
   markDestroyed(context, found.role, found.row.accessor);
-  endSecretId(storage, found.role, found.hash, found.row);
-  recordEnd?.({ kind: "secret_id", name: found.row.accessor });
+  endSecretId(context, found.role, found.hash, found.row);
+  context.recordEnd?.({ kind: "secret_id", name: found.row.accessor });
   return { kind: "empty" };
 }
 

@@ -47,6 +47,7 @@ export async function fetchCrl(
 /** A list that cannot be loaded stays as it is. */
 export const CRL_REFRESH: JobKind = {
   rows: CRLS.folder,
+  onlyReads: true,
   subject: (_storage, name) => ({ paths: [`crls/${name}`] }),
   plan(storage, name) {
     const url = CRLS.read(storage, name)?.url ?? "";

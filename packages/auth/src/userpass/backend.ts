@@ -28,6 +28,10 @@ const userpass: Backend = defineBackend({
     const name = metadata.get("username")?.toLowerCase();
     return name ? { rolePath: `users/${name}`, internal: { name } } : { internal: undefined };
   },
+  rehearsal: {
+    changed: async (storage) =>
+      (await USERS.all(storage)).flatMap(([name, { hashFrom }]) => (hashFrom === undefined ? `users/${name}` : [])),
+  },
   passwords: USERPASS_PASSWORDS,
   renewLogin({ storage }, login) {
     const { internal } = login;

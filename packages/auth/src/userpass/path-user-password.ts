@@ -29,6 +29,11 @@ const PASSWORD_FIELDS = {
     description:
       "The source of the user, set by `strongroom import -complete`. A password that was set here then stays.",
   },
+  replace: {
+    type: "bool",
+    description: "With imported_from, in the rehearsal of a move: also replace a password that was set here.",
+    default: false,
+  },
 } as const satisfies FieldSchemas;
 
 export const pathUserPassword: PathDefinition = definePath({
@@ -53,7 +58,9 @@ export const pathUserPassword: PathDefinition = definePath({
         const password = context.prepared as NewPassword;
         if (isOutdated(password, USERS.read(context.storage, name))) return NEEDS_PREPARE;
         change(context.storage, name, ({ token, imported, hashFrom }) => {
-          if (from && from !== (hashFrom ?? imported?.from)) throw refused("the password was set here, and is kept");
+          const mayReplace =
+            from === (hashFrom ?? imported?.from) || (fields.get("replace") && context.isRehearsal?.());
+          if (from && !mayReplace) throw refused("the password was set here, and is kept");
           return { passwordHash: password.hash, token, ...(from && { hashFrom: from }) };
         });
         // An import brings the password that the user already has.

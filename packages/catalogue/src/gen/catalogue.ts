@@ -36,6 +36,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"bridge/close","operations":["update"],"effects":{"update":{"class":"lock"}}},
     {"pattern":"bridge/policy","operations":["update"]},
     {"pattern":"move","operations":["read","update","delete"],"effects":{"update":{"class":"access"},"delete":{"class":"access"}},"withoutTrash":"It abandons a move, which can be started again."},
+    {"pattern":"move/rehearsal","operations":["read","update"],"effects":{"update":{"class":"revocation","also":"move"}}},
     {"pattern":"move/proof","operations":["read","update"],"effects":{"update":{"class":"setting"}}},
     {"pattern":"move/cut-over","operations":["update"],"effects":{"update":{"class":"access","also":"move"}}},
     {"pattern":"generate-root/update","operations":["update"],"effects":{"update":{"class":"credential"}}},

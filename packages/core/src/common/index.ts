@@ -26,6 +26,14 @@ export {
 } from "./namespace.ts";
 export { folderPages } from "./pages.ts";
 export { readLocally } from "./read-locally.ts";
+export {
+  findRehearsal,
+  isRehearsed,
+  noteOffboarding,
+  REHEARSAL_GAP,
+  type Rehearsal,
+  writeRehearsal,
+} from "./rehearsal-row.ts";
 export { base64Json, hexJson, textJson } from "./secret-json.ts";
 export { StateCache } from "./state-cache.ts";
 export { type BarrierViews, SYSTEM_SCOPE, scopeOf, scopesOf } from "./system-scope.ts";

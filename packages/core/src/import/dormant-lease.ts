@@ -43,7 +43,7 @@ export function addDormantLease(
   });
 }
 
-/** `before` is the guarded entry of a live lease. */
+/** `before` is the guarded entry. A revocation that waits for the cut-over is taken back. */
 export function updateDormantLease(
   { services, tx }: ImportScope,
   ref: LeaseRef,
@@ -51,7 +51,7 @@ export function updateDormantLease(
   terms: Terms,
 ): void {
   const { rows } = services.leases;
-  const after = { ...before, ...terms, dueMs: terms.expireTimeMs };
+  const after = { ...before, ...terms, state: "live", force: false, error: "", dueMs: terms.expireTimeMs } as const;
   if (equalBytes(before.tokenHash ?? NO_TOKEN, after.tokenHash ?? NO_TOKEN)) {
     rows.replace(tx, ref, { before, after });
     return;

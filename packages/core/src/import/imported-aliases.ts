@@ -17,7 +17,6 @@ interface OldAliases {
 type AliasesPlace = Pick<OldAliases, "entityId" | "groupIds">;
 
 export const ALIASES: ImportedKind<OldAliases, AliasesPlace> = {
-  withoutNamespace: "absent",
   // The entity and its passwords stay, and would otherwise lose the denies and second factors of its groups.
   outlastsImport: true,
   /** A login here may have changed the groups since, and the old server's count until the cut-over. */

@@ -37,8 +37,8 @@ export interface ImportScope {
   /** The ID of the move. */
   readonly move: string;
   readonly nowMs: number;
-  /** Finds a token by its name in the ledger. Returns undefined if it has ended here. Throws `LogicalError` if it never came. */
-  token(name: string): ImportedToken | undefined;
+  /** Finds a token by its name in the ledger. Throws `LogicalError` if it is not here. */
+  token(name: string): ImportedToken;
 }
 
 export interface ImportedToken {
@@ -46,18 +46,16 @@ export interface ImportedToken {
   readonly entry: TokenEntry;
 }
 
-/** `ended`: it was revoked, destroyed or deleted here. `absent`: it is not here, and may come again. */
-export type Presence = "here" | "ended" | "absent";
+/** `here`: it is as it was brought. `changed`: its rows are here, but must be written again. */
+export type Presence = "here" | "changed" | "absent";
 
 /** `Place` is plain JSON without a secret, by which the ledger finds the thing again. */
 export interface ImportedKind<Item, Place> {
-  /** The presence of a thing whose namespace was deleted. */
-  readonly withoutNamespace: Presence;
   /** It stays when the move is abandoned. */
   readonly outlastsImport?: true;
   presence(scope: ImportScope, place: Place): Presence;
   /**
-   * Writes the thing, or updates the one at `earlier`. Returns undefined if it must count as ended here. Throws
+   * Writes the thing, or updates the one at `earlier`. Returns undefined if its client was offboarded here. Throws
    * `LogicalError` before any write.
    */
   put(scope: ImportScope, item: Item, earlier: Place | undefined): Place | undefined;

@@ -21,28 +21,26 @@ export interface OldLease {
 }
 
 export const LEASES: ImportedKind<OldLease, LeaseRef> = {
-  // A mount that is disabled here revokes none of them, so they are still the old server's.
-  withoutNamespace: "absent",
   presence(scope, ref) {
     if (enabledMount(scope, ref.mountUuid) === undefined) return "absent";
-    return scope.services.leases.rows.get(scope.tx, ref)?.state === "live" ? "here" : "ended";
+    const entry = scope.services.leases.rows.get(scope.tx, ref);
+    if (entry === undefined) return "absent";
+    return entry.state === "live" ? "here" : "changed";
   },
   put(scope, lease, earlier) {
     const { services, tx } = scope;
-    const { rows, manager } = services.leases;
+    const { rows } = services.leases;
     const { issueTimeMs, lastRenewalMs, expireTimeMs, renewable } = lease;
     const holder = lease.token === "" ? undefined : scope.token(lease.token);
     const terms = { issueTimeMs, lastRenewalMs, expireTimeMs, renewable, tokenHash: holder?.hash };
     const mount = mountOf(scope, lease.id);
     const ref = earlier ?? newRef(scope, mount, lease.id);
-    const entry = () => present(rows.get(tx, ref), "the lease is here");
     if (earlier === undefined) {
       const path = lease.id.slice(0, lease.id.lastIndexOf("/"));
       const internal = internalOf(scope, mount, lease.data, holder);
       addDormantLease(scope, ref, { ...terms, kind: "secret", path, internal });
       rememberSuffix(services.dependencies.barrier, tx, lease.id);
-    } else updateDormantLease(scope, ref, entry(), terms);
-    if (lease.token !== "" && holder === undefined) manager.queue(tx, { ref, entry: entry() }, { force: false });
+    } else updateDormantLease(scope, ref, present(rows.get(tx, ref), "the lease is here"), terms);
     return ref;
   },
   remove(scope, ref) {

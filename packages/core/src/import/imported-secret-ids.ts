@@ -13,12 +13,11 @@ interface SecretIdPlace {
 }
 
 export const SECRET_IDS: ImportedKind<OldSecretId, SecretIdPlace> = {
-  withoutNamespace: "ended",
   presence(scope, { mountUuid, handle }) {
     const mount = enabledMount(scope, mountUuid);
     return mount?.backend.importedSecretIds?.exists(scope.services.mounts.storage(scope.tx, mount), handle)
       ? "here"
-      : "ended";
+      : "absent";
   },
   put(scope, secretId) {
     const mount = mountOf(scope, secretId.mount);

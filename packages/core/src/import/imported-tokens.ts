@@ -4,10 +4,12 @@ import { type ImportedLogin, type Origin, refused, type VaultData } from "@stron
 import { ROOT_POLICY } from "@strongroom/policy";
 import { equalBytes, fromHex, Networks, toHex, utf8 } from "@strongroom/runtime";
 import { namespaceOf, ownedBy, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { findRehearsal } from "../common/rehearsal-row.ts";
 import { leaseSuffix } from "../lease/lease-paths.ts";
 import type { LeaseRef } from "../lease/lease-rows.ts";
 import { isAuthMount, type MountEntry, WRAPPING_LEASE_PATH } from "../mounts/mount-entry.ts";
 import { WRAPPING_POLICY } from "../token/policy-names.ts";
+import { offboardingSubjects } from "../token/subjects.ts";
 import { PLAIN_TOKEN, type TokenEntry } from "../token/token-entry.ts";
 import { isBatchId } from "../token/token-id.ts";
 import { creatorsWith, gatesOfChild } from "../token/token-origin.ts";
@@ -48,6 +50,8 @@ export interface TokenPlace {
   readonly hash: string;
   /** Absent if the token does not expire. */
   readonly lease?: LeaseRef | undefined;
+  /** What a renewal or the end of its parent would change here. 0.7.0 did not store it. */
+  readonly terms?: string;
 }
 
 /** The mount that has issued a token. `path` is that of its lease, and `login` is absent for the token store. */
@@ -62,28 +66,28 @@ const ID = /^[!#-[\]-~]{1,512}$/;
 const ACCESSOR = /^[\w.-]{1,64}$/;
 
 export const TOKENS: ImportedKind<OldToken, TokenPlace> = {
-  withoutNamespace: "ended",
   /** A moved token that expires keeps its rows until the cut-over, because the old server may have renewed it. */
-  presence({ services, tx }, { hash, lease }) {
+  presence({ services, tx }, { hash, lease, terms }) {
     const entry = services.tokens.store.lookup(tx, fromHex(hash), "write");
-    if (entry === undefined || entry.closing || entry.isLoggedOut) return "ended";
-    if (entry.loginMountUuid !== "" && !services.mounts.keepsLogin(tx, entry)) return "ended";
-    return lease === undefined || services.leases.rows.get(tx, lease)?.state === "live" ? "here" : "ended";
+    if (entry === undefined || entry.closing) return "absent";
+    if (entry.loginMountUuid !== "" && !services.mounts.isEnabled(tx, entry.loginMountUuid)) return "absent";
+    if (lease !== undefined && services.leases.rows.get(tx, lease)?.state !== "live") return "absent";
+    const isLoggedOut = entry.isLoggedOut || entry.logoutMs !== undefined;
+    return isLoggedOut || services.tokens.loginEnds.hasEnded(tx, entry) || termsOf(entry) !== terms
+      ? "changed"
+      : "here";
   },
   put(scope, token, earlier) {
     const { services, tx } = scope;
-    const { store, cutoffs } = services.tokens;
+    const { store } = services.tokens;
     const hash = checkedHash(scope, token, earlier);
     const before = earlier && store.lookup(tx, hash, "write");
     const parent = token.parent === "" ? undefined : scope.token(token.parent);
-    // A token that outlives its parent here was made an orphan here.
-    if (token.parent !== "" && parent === undefined && before?.orphan !== true) return undefined;
     if (before !== undefined && parent !== undefined) requireNoCycle(scope, { hash, entry: before }, parent);
     const issuer = issuerOf(scope, token);
     const lease = token.expireTimeMs === 0 ? undefined : (earlier?.lease ?? leaseOf(scope, issuer, hash));
     const entry = entryOf(scope, token, { issuer, lease, parent, before });
-    // An offboarding here also ends what the old server has issued to the client since.
-    if (cutoffs.isOffboarded(tx, { ...entry, creationTimeMs: 0 })) {
+    if (isOffboarded(scope, entry)) {
       if (earlier === undefined) return undefined;
       TOKENS.remove(scope, earlier);
       return undefined;
@@ -91,7 +95,7 @@ export const TOKENS: ImportedKind<OldToken, TokenPlace> = {
     if (lease !== undefined) writeLease(scope, lease, { hash, entry }, issuer);
     if (before !== undefined) store.remove(tx, hash, before);
     store.create(tx, hash, entry);
-    return { hash: toHex(hash), lease };
+    return { hash: toHex(hash), lease, terms: termsOf(entry) };
   },
   remove({ services: { tokens }, tx }, place) {
     const hash = fromHex(place.hash);
@@ -102,6 +106,17 @@ export const TOKENS: ImportedKind<OldToken, TokenPlace> = {
     if (lease !== undefined) wakeLease(scope, lease);
   },
 };
+
+function termsOf({ expireTimeMs, orphan }: TokenEntry): string {
+  return `${expireTimeMs} ${orphan}`;
+}
+
+/** An offboarding here also ends what the old server has issued to the client since. */
+function isOffboarded({ services, tx }: ImportScope, entry: TokenEntry): boolean {
+  const offboarded = findRehearsal(services.identities.rows, tx)?.offboarded ?? [];
+  if (offboardingSubjects(entry).some((subject) => offboarded.includes(subject))) return true;
+  return services.tokens.cutoffs.isOffboarded(tx, { ...entry, creationTimeMs: 0 });
+}
 
 /** Throws `LogicalError` for a token that cannot exist here. */
 function checkedHash({ services, tx }: ImportScope, token: OldToken, earlier: TokenPlace | undefined): Uint8Array {
@@ -171,27 +186,29 @@ interface Relations {
 function entryOf(scope: ImportScope, token: OldToken, { issuer, lease, parent, before }: Relations): TokenEntry {
   const { id: _id, parent: _parent, data: _data, ...copied } = token;
   const { login, mount } = issuer;
-  const isRenewedHere = before !== undefined && before.issueTimeMs > token.issueTimeMs;
   return {
     ...PLAIN_TOKEN,
     ...copied,
     ...ownedBy(namespaceOf(scope.tx)),
-    ...(isRenewedHere && { issueTimeMs: before.issueTimeMs, expireTimeMs: before.expireTimeMs }),
-    issuedAt: before?.issuedAt ?? scope.tx.appliedIndex,
+    issuedAt: scope.tx.appliedIndex,
     orphan: parent === undefined,
     parentHash: parent?.hash,
     renewable: token.renewable && (login === undefined || login.internal !== undefined),
     loginMountUuid: login === undefined ? (parent?.entry.loginMountUuid ?? before?.loginMountUuid ?? "") : mount.uuid,
     login:
-      before?.login ??
-      (login === undefined
-        ? parent?.entry.login
-        : scope.services.tokens.loginEnds.admit(scope.tx, mount.uuid, login.rolePath)),
+      login === undefined
+        ? (parent?.entry.login ?? readmitted(scope, before))
+        : scope.services.tokens.loginEnds.admit(scope.tx, mount.uuid, login.rolePath),
     leaseHandle: lease === undefined ? "" : mount.path + lease.path,
     // An origin outlasts the parent.
     origin: (parent === undefined && before?.origin) || originOf(scope, token, issuer, parent?.entry),
     move: scope.move,
   };
+}
+
+/** Returns the login of a token that has lost its parent at the old server, as if it had never ended here. */
+function readmitted({ services, tx }: ImportScope, before: TokenEntry | undefined): TokenEntry["login"] {
+  return before && services.tokens.loginEnds.admit(tx, before.loginMountUuid, before.login?.role);
 }
 
 /** The origin is the one that the token would have got here. The operator who imports it is no creator. */

@@ -1,7 +1,7 @@
 /**
  * The ledger of a complete move: one row for each token, cubbyhole value, lease, secret ID and alias that it has brought
- * (ADR 84). A row is written in the command that brings the thing, and outlives a revocation here. So a repeated import
- * sends only what has changed, finds what has ended at the old server, and cannot revive what has ended here.
+ * (ADR 84). A row is written in the command that brings the thing. So a repeated import sends only what has changed at
+ * either server, and finds what has ended at the old one.
  */
 import { createHash } from "node:crypto";
 import { type BarrierView, InvalidPathError, type WalkedRow } from "@strongroom/barrier";
@@ -21,6 +21,7 @@ export interface Brought<Item> {
   readonly item: Item;
 }
 
+/** `ended`: its client was offboarded here, or it was destroyed here before the move. */
 export type Outcome = "here" | "ended" | { readonly refusal: string };
 
 interface Entry extends Owned, Omit<Brought<unknown>, "item"> {
@@ -68,14 +69,10 @@ export class Ledger {
     return this.#view.walk(this.#folderOf(kind), page);
   }
 
-  /**
-   * Describes a row of `page`. The digest is null if the thing has ended here, and "" if it is absent or its namespace is
-   * sealed.
-   */
-  describe(kind: KindName, row: WalkedRow): readonly [name: string, digest: string | null] {
+  /** Describes a row of `page`. The digest is "" if the thing must be sent again, or if its namespace is sealed. */
+  describe(kind: KindName, row: WalkedRow): readonly [name: string, digest: string] {
     const entry = ENTRY.decode(row.value());
-    const presence = this.#presence(kind, entry);
-    return [entry.name, presence === "here" ? entry.digest : presence === "ended" ? null : ""];
+    return [entry.name, this.#presence(kind, entry) === "here" ? entry.digest : ""];
   }
 
   /** Brings or updates a thing in the transaction's namespace. */
@@ -84,12 +81,11 @@ export class Ledger {
     const earlier = ENTRY.read(this.#view, path);
     const presence = earlier === undefined ? "absent" : this.#presence(kind, earlier);
     const owner = ownedBy(namespaceOf(this.#scope.tx));
-    if (presence === "ended") return presence;
     if (presence !== "absent" && earlier?.namespaceId !== owner.namespaceId) {
       return { refusal: "its name belongs to another namespace" };
     }
     try {
-      const place = kindOf(kind).put(this.#scope, item, presence === "here" ? earlier?.place : undefined);
+      const place = kindOf(kind).put(this.#scope, item, presence === "absent" ? undefined : earlier?.place);
       if (place === undefined) return "ended";
       ENTRY.write(this.#view, path, { name, digest, place, ...owner });
       return "here";
@@ -104,9 +100,8 @@ export class Ledger {
     const path = this.#pathOf(kind, name);
     const entry = ENTRY.read(this.#view, path);
     if (entry === undefined) return true;
-    const hasEndedHere = this.#presence(kind, entry) === "ended";
     if (!this.#remove(kind, entry)) return false;
-    if (!hasEndedHere) this.#view.delete(path);
+    this.#view.delete(path);
     return true;
   }
 
@@ -136,7 +131,7 @@ export class Ledger {
 
   #presence(kind: KindName, entry: Entry): Presence | "sealed" {
     const home = this.#homeOf(entry);
-    if (home === undefined || home === "sealed") return home ?? kindOf(kind).withoutNamespace;
+    if (home === undefined || home === "sealed") return home ?? "absent";
     return inNamespace(this.#scope.tx, home, () => kindOf(kind).presence(this.#scope, entry.place));
   }
 
@@ -147,12 +142,13 @@ export class Ledger {
     return services.namespaceKeys.isOpen(home) ? home : "sealed";
   }
 
-  #token(name: string): ImportedToken | undefined {
+  #token(name: string): ImportedToken {
     const known = ENTRY.read(this.#view, this.#pathOf("tokens", name));
-    if (known === undefined) throw refused("the token that it depends on is not here");
-    const hash = fromHex((known.place as TokenPlace).hash);
-    const entry = this.#scope.services.tokens.store.lookup(this.#scope.tx, hash, "write");
-    return entry === undefined || entry.closing ? undefined : { hash, entry };
+    const hash = known && fromHex((known.place as TokenPlace).hash);
+    const entry = hash && this.#scope.services.tokens.store.lookup(this.#scope.tx, hash, "write");
+    if (hash === undefined || entry === undefined || entry.closing)
+      throw refused("the token that it depends on is not here");
+    return { hash, entry };
   }
 
   #folderOf(kind: KindName): string {

@@ -30,6 +30,8 @@ export interface JobOwner {
   readonly scope: Scope;
   readonly kinds: readonly CoreJobKind[];
   view(tx: Transaction): BarrierView;
+  /** True if the mount is part of the rehearsal of a move. */
+  isRehearsed?(tx: Transaction): boolean;
 }
 
 export type MountRef = Owned & { readonly uuid: string };

@@ -25,6 +25,8 @@ const FIRST_PAUSE_MS = 5_000;
 const LONGEST_PAUSE_MS = 60_000;
 /** A job that has succeeded and is still due waits this long. */
 const REST_MS = 1_000;
+/** A job that would change another system looks this often whether the rehearsal of a move has ended. */
+const REHEARSAL_MS = 10_000;
 const JOBS_AT_A_TIME = 4;
 const JOBS_PER_COMMAND = 128;
 
@@ -150,6 +152,13 @@ export class JobRunner {
     if (plan === undefined || dueMsOf(plan, state) > nowMs) {
       const notBeforeMs = plan === undefined ? 0 : dueMsOf(plan, state);
       this.#move(tx, { id, owner, job }, nowMs, () => ({ failures: state.failures, notBeforeMs }));
+      return undefined;
+    }
+    if ("run" in kind && !kind.onlyReads && owner.isRehearsed?.(tx) && !isLocalJob(owner.view(tx), job)) {
+      this.#move(tx, { id, owner, job }, nowMs, () => ({
+        failures: state.failures,
+        notBeforeMs: nowMs + REHEARSAL_MS,
+      }));
       return undefined;
     }
     if ("run" in kind) {

@@ -1,14 +1,5 @@
 /** The stages after the handler: they store the token or lease that it grants, and wrap the response. */
-import {
-  type AuthResponse,
-  type EffectResponse,
-  effectOf,
-  LogicalError,
-  type LogicalResponse,
-  type Operation,
-  refused,
-} from "@strongroom/logical";
-import { isTestCopy } from "../background/hold.ts";
+import { type AuthResponse, type EffectResponse, LogicalError, type LogicalResponse } from "@strongroom/logical";
 import { SystemContext } from "../endpoint/system-context.ts";
 import { declaredOf, type EngineTarget, type SystemTarget, type Target } from "../endpoint/target.ts";
 import { MfaQuestion } from "../identity/mfa/approvals.ts";
@@ -23,6 +14,7 @@ import { originOf } from "./origin.ts";
 import { MUST_WRITE, type Outcome, restartFor } from "./outcome.ts";
 import { checkRoleRate } from "./rate-limit.ts";
 import type { Attempt } from "./request-state.ts";
+import { protectSharedCredentials } from "./shared-credentials.ts";
 
 /** Stores what the handler's response grants. Throws `LogicalError`. */
 export function grant(attempt: Attempt, admitted: Admitted, response: LogicalResponse): Outcome {
@@ -48,11 +40,11 @@ export function wrap(attempt: Attempt, result: CoreResult): CoreResult {
 }
 
 /** The lease is committed with the handler's writes, claimed until the effect is over. */
-function beginEffect(attempt: Attempt, { target, asked }: Admitted, response: EffectResponse): Outcome {
+function beginEffect(attempt: Attempt, admitted: Admitted, response: EffectResponse): Outcome {
+  const { target } = admitted;
   const { services, state, tx, mode } = attempt;
   if (mode === "read") return MUST_WRITE;
-  if (isTestCopy(tx) && replacesOutsideCredential(target, asked.operation))
-    throw refused("this is a test copy, and the request would replace a credential that its original uses");
+  protectSharedCredentials(attempt, admitted, response);
   const nowMs = services.dependencies.clock.monotonicMs();
   const deadlineMs = engineDeadlineMs(nowMs, state.request);
   const claimedUntilMs = claimUntilMs(attempt.nowMs, deadlineMs - nowMs);
@@ -61,11 +53,6 @@ function beginEffect(attempt: Attempt, { target, asked }: Admitted, response: Ef
     grantLease(tx, leaseholderOf(attempt, target), response.lease, services.tokens, { claimedUntilMs });
   const origin = state.request.wrapTtlSeconds === undefined ? undefined : originOf(attempt);
   return { kind: "engine-effect", mount: target.mount, response, granted, origin, deadlineMs };
-}
-
-function replacesOutsideCredential({ match }: Target, operation: Operation): boolean {
-  const effect = match && effectOf(match.route, operation);
-  return (effect?.class === "rotation" || effect?.class === "root-rotation") && effect.isLocal !== true;
 }
 
 function loginAnswer(attempt: Attempt, target: EngineTarget, response: AuthResponse): Outcome {

@@ -32,6 +32,7 @@ import { credentialHeaders } from "./mount-headers.ts";
 import { originOf } from "./origin.ts";
 import { type Answer, MUST_WRITE, type Outcome } from "./outcome.ts";
 import { authorize } from "./permit.ts";
+import { watchRehearsal } from "./rehearsal-write.ts";
 import type { Attempt, RequestState, Run } from "./request-state.ts";
 import { resolve } from "./resolve.ts";
 import { watchRoleDeletion } from "./role-deletion.ts";
@@ -105,6 +106,7 @@ async function serve(attempt: Attempt): Promise<Outcome> {
       const derived = originOf(attempt);
       SystemContext.of(context).origin = () => derived;
     }
+    if (state.changes && watchRehearsal(attempt, admitted) === "must-write") return MUST_WRITE;
     const record = changeRecorder(attempt, admitted);
     return { kind: "effect", target, asked, context: SystemContext.of(context), origin, record };
   }
@@ -151,6 +153,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   if (attempt.mode === "write") {
     record?.(tx, handled);
     mendGap(attempt, admitted, handled);
+    if (tx.dirty) watchRehearsal(attempt, admitted);
   }
   if (outcome.kind !== "answer") return outcome;
   if (context instanceof SystemContext && context.forwarded) return { kind: "forward", request: context.forwarded };

@@ -12,6 +12,7 @@ import {
 import { present } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
 import { importHere, stateOfImport } from "../common/import-row.ts";
+import { findRehearsal, isRehearsed } from "../common/rehearsal-row.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
 import { renderFor } from "../identity/identities.ts";
@@ -115,6 +116,7 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     runsInApproval: state.runsInApproval,
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
     clusterVersion: () => clusterVersionOf(tx),
+    isRehearsal: () => isRehearsed(findRehearsal(services.identities.rows, tx), state.namespace, target.mount.path),
     importState: (id) =>
       id === undefined ? importHere(services.namespaceKeys, tx)?.state : stateOfImport(services.namespaceKeys, tx, id),
   };

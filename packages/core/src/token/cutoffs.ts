@@ -7,7 +7,6 @@
  */
 import { createHash } from "node:crypto";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
-import { creatorEntities } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
@@ -21,7 +20,7 @@ import { isAuthMount } from "../mounts/mount-entry.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
-import { batchSubjects, clientSubjects, credentialSubject } from "./subjects.ts";
+import { batchSubjects, offboardingSubjects } from "./subjects.ts";
 import type { TokenEntry } from "./token-entry.ts";
 
 const HEAD = "cutoffs";
@@ -107,16 +106,9 @@ export class Cutoffs {
     tx: Transaction,
     token: Pick<TokenEntry, "accessor" | "entityId" | "origin" | "creationTimeMs">,
   ): boolean {
-    const { accessor, entityId, origin = {}, creationTimeMs } = token;
-    const { role = "", creator, credential } = origin;
-    const client = clientSubjects({
-      tokens: [accessor, ...(creator?.accessors ?? [])],
-      entityIds: [entityId, ...creatorEntities(creator)],
-      roles: [role, ...(creator?.roles ?? [])],
-    });
-    const subjects = credential === undefined ? client : [...client, credentialSubject(credential)];
+    const subjects = offboardingSubjects(token);
     for (let at: Namespace | undefined = namespaceOf(tx); at !== undefined; at = at.parent) {
-      if (this.hasEnded(tx, { ...ownedBy(at), seenMs: creationTimeMs, subjects })) return true;
+      if (this.hasEnded(tx, { ...ownedBy(at), seenMs: token.creationTimeMs, subjects })) return true;
     }
     return false;
   }

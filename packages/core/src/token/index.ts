@@ -10,6 +10,7 @@ export { cleanPolicies, DEFAULT_POLICY, WRAPPING_POLICY } from "./policy-names.t
 export { renewToken } from "./renew-token.ts";
 export { createRootToken, generateRootToken } from "./root-token.ts";
 export {
+  clientOfSubject,
   clientSubjects,
   credentialSubject,
   entitySubjects,

@@ -1,5 +1,6 @@
 /** The names under which cutoffs find tokens. They contain a mount's UUID, so they outlive a move of the mount. */
 import { type ClientNames, roleNameOf } from "@strongroom/audit";
+import { creatorEntities } from "@strongroom/logical";
 import { ownerId } from "../common/namespace.ts";
 import type { Entity } from "../identity/entity.ts";
 import type { LeasePrefix } from "../lease/lease-paths.ts";
@@ -7,6 +8,8 @@ import { type MountEntry, TOKEN_MOUNT } from "../mounts/mount-entry.ts";
 import type { ClusterMounts } from "../mounts/mount-table.ts";
 import { resolveBelow } from "../mounts/resolved-path.ts";
 import type { TokenEntry } from "./token-entry.ts";
+
+const CLIENT = "client:";
 
 /** The tokens of merged entities keep their former ids, so each of those is a subject. */
 export function entitySubjects({ id, mergedIds }: Pick<Entity, "id" | "mergedIds">): readonly string[] {
@@ -30,7 +33,23 @@ export function roleSubject(mountUuid: string, name: string): string {
 
 /** Stands for the right of an offboarded client's tokens to create others. */
 export function clientSubjects(names: Pick<ClientNames, "tokens" | "entityIds" | "roles">): readonly string[] {
-  return [...names.tokens, ...names.entityIds, ...names.roles].flatMap((name) => (name ? `client:${name}` : []));
+  return [...names.tokens, ...names.entityIds, ...names.roles].flatMap((name) => (name ? CLIENT + name : []));
+}
+
+/** Returns the accessor, the entity's ID or the role's path in a subject of `clientSubjects`. Undefined for another subject. */
+export function clientOfSubject(subject: string): string | undefined {
+  return subject.startsWith(CLIENT) ? subject.slice(CLIENT.length) : undefined;
+}
+
+/** The subjects by which an offboarding bars a token: its client's, its creators' and its secret ID's. */
+export function offboardingSubjects(token: Pick<TokenEntry, "accessor" | "entityId" | "origin">): readonly string[] {
+  const { role = "", creator, credential } = token.origin ?? {};
+  const client = clientSubjects({
+    tokens: [token.accessor, ...(creator?.accessors ?? [])],
+    entityIds: [token.entityId, ...creatorEntities(creator)],
+    roles: [role, ...(creator?.roles ?? [])],
+  });
+  return credential === undefined ? client : [...client, credentialSubject(credential)];
 }
 
 /** Stands for what descends from the logins with one secret ID. */

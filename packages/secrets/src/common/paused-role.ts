@@ -1,5 +1,5 @@
 /** The pause of a static role: another server still rotates the password, so this one only hands it out. */
-import { type FieldSchema, type LogicalError, refused } from "@strongroom/logical";
+import { beforeCutOver, type FieldSchema, type LogicalError, type RequestContext, refused } from "@strongroom/logical";
 
 export const PAUSED_FIELD: FieldSchema & { readonly type: "bool" } = {
   type: "bool",
@@ -20,4 +20,9 @@ export const PAUSED_TTL_S = 60;
 
 export function pausedError(): LogicalError {
   return refused("the role is paused: end the pause with paused=false, or with `strongroom cut-over`");
+}
+
+/** Throws `LogicalError` in the rehearsal of a move. An import brings no password to a role that is not paused. */
+export function requireResumable({ isRehearsal }: Pick<RequestContext, "isRehearsal">): void {
+  if (isRehearsal?.()) throw refused(beforeCutOver("rotates this role"));
 }

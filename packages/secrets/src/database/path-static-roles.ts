@@ -29,7 +29,7 @@ import {
   withWarnings,
 } from "@strongroom/logical";
 import { changeExposure, digestOf, isMarked, keepExposure } from "../common/exposures.ts";
-import { PAUSED_FIELD, PENDING_PASSWORD_FIELD } from "../common/paused-role.ts";
+import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requireResumable } from "../common/paused-role.ts";
 import { restoreStaticRole } from "../common/trashed-static-role.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
@@ -231,6 +231,7 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   const warnings = credentialWarnings("rotation_statements", missing);
   if (before !== undefined) {
     const changed = withPause(role, fields, context.nowMs);
+    if (before.paused && !changed.paused) requireResumable(context);
     carryExposure(context, name, { before, after: changed });
     STATIC_ROLES.write(storage, name, changed);
     if (changed.password !== before.password) {

@@ -19,6 +19,7 @@ import { PATH_FIELD, secretKey } from "./secret-key.ts";
 
 export const pathRotate: PathDefinition = definePath({
   pattern: "rotate/*path",
+  // It reaches another system only through a webhook, which a test copy never calls.
   effect: { class: "rotation", also: "data/*path", asksPolicies: true, isLocal: true },
   fields: { path: PATH_FIELD },
   comparison: {
@@ -40,6 +41,8 @@ export const pathRotate: PathDefinition = definePath({
         const name = secretKey(given);
         requireWrite(context, name);
         const before = requireRotation(context.storage, name);
+        if (before.webhook !== undefined && context.isRehearsal?.())
+          throw refused("a move is open, so no webhook is called until an operator runs `strongroom cut-over`");
         if (context.runsInApproval) return rotateApproved(context, name, before);
         return {
           kind: "effect",

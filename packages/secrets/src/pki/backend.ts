@@ -26,6 +26,7 @@ import { crlPaths, pathAdvanceCrls } from "./revocation/path-crl.ts";
 import { ocspPaths } from "./revocation/path-ocsp.ts";
 import { revokePaths } from "./revocation/path-revoke.ts";
 import { signCrlPaths } from "./revocation/path-sign-crl.ts";
+import { REHEARSED_CERTIFICATES } from "./revocation/rehearsal.ts";
 import { MOVED_CERTIFICATES, revokeLeased } from "./revocation/revoke.ts";
 import { revoker } from "./revocation/revoker.ts";
 import { SignedCrls } from "./revocation/signed-crls.ts";
@@ -96,6 +97,7 @@ function createBackend(): Backend {
       },
     ],
     importedLeases: MOVED_CERTIFICATES,
+    rehearsal: REHEARSED_CERTIFICATES,
     forget: revokeLeased,
     jobs: [CRL_ROTATION, TIDY, ...acmeJobs],
     release: () => crls.clear(),

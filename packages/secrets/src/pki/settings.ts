@@ -14,7 +14,7 @@ import {
 } from "@strongroom/logical";
 
 /** The part of a request's context that effects and jobs can supply too. */
-export type WriteContext = Pick<RequestContext, "storage" | "nowMs" | "presentMs" | "recordEnd">;
+export type WriteContext = Pick<RequestContext, "storage" | "nowMs" | "presentMs" | "recordEnd" | "isRehearsal">;
 
 /** `before` with the values that the request gives. A `null` in a patch restores the value of `defaults` (RFC 7396). */
 export function withGiven<T extends object, S extends FieldSchemas>(

@@ -150,19 +150,29 @@ function secretPaths(services: Services): readonly SystemPath[] {
       effect: { class: "access", also: "mfa/method/totp/generate" },
       move: "open",
       access: "sudo",
-      fields: { ...ENROLMENT, method_id: METHOD_ID, entity_id: entity },
+      fields: {
+        ...ENROLMENT,
+        method_id: METHOD_ID,
+        entity_id: entity,
+        replace: {
+          type: "bool",
+          description: "Also replace or remove a secret that was generated here.",
+          default: false,
+        },
+      },
       operations: {
         update: {
           summary: "Store or remove the TOTP secret that an entity has at another server.",
           handler: (context, fields) => {
             const method = usableMethod(services, context, fields.get("method_id"));
-            takeOver(services, context, { method, entityId: entityOf(context, fields.get("entity_id")) }, fields);
+            const entityId = entityOf(context, fields.get("entity_id"));
+            takeOver(services, context, { method, entityId, replaces: fields.get("replace") }, fields);
             return { kind: "empty" };
           },
         },
       },
       synopsis: "Take over the TOTP secret of an entity from another server.",
-      description: "A secret that was generated here is neither replaced nor removed.",
+      description: "Without `replace`, a secret that was generated here is neither replaced nor removed.",
     }),
   ];
 }
@@ -197,19 +207,23 @@ export async function shownKey(
 function takeOver(
   { identities: { mfa } }: Services,
   { transaction }: SystemContext,
-  { method, entityId }: { readonly method: TotpMethod; readonly entityId: string },
+  {
+    method,
+    entityId,
+    replaces,
+  }: { readonly method: TotpMethod; readonly entityId: string; readonly replaces: boolean },
   fields: Fields<typeof ENROLMENT>,
 ): void {
   const before = mfa.secret(transaction, method, entityId);
   const secret = fromBase32(fields.get("key"));
   if (secret === undefined) throw invalid("key must be in base32");
   if (secret.length === 0) {
-    if (before?.imported !== undefined) mfa.deleteSecret(transaction, method.id, entityId);
+    if (replaces || before?.imported !== undefined) mfa.deleteSecret(transaction, method.id, entityId);
     return;
   }
   // The codes that were used here stay used.
   if (before?.secret === Buffer.from(secret).toString("base64")) return;
-  if (before !== undefined && before.imported === undefined) {
+  if (before !== undefined && before.imported === undefined && !replaces) {
     throw refused("the entity has enrolled here, and keeps that secret");
   }
   const imported = {

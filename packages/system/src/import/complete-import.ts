@@ -1,6 +1,6 @@
 /** `sys/move`: opens a complete move, records its proof, and cuts over. Only the root namespace has these endpoints. */
 import { findImport, finishedImports, type ImportRow, SYSTEM_SCOPE, writeImport } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import {
   CA_RULE_FIELDS,
   CaRule,
@@ -15,12 +15,13 @@ import { caOverHttp, toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { withSlash } from "./bridged-mounts.ts";
 import { MOVE_OPEN } from "./import-conditions.ts";
+import { abandonRehearsal, closeRehearsal, type RehearsalServices, rehearsalPath } from "./rehearsal.ts";
 
 const SOURCE_CA = new CaRule<Pick<ImportRow, "addresses" | "caCertificate">>(({ addresses, caCertificate }) =>
   addresses.map((address) => caOverHttp({ ca_cert: caCertificate }, "addresses", address)),
 );
 
-type Services = Pick<CoreServices, "namespaceKeys">;
+type Services = RehearsalServices;
 
 /** The last import that has reached its end. */
 interface Proof {
@@ -40,10 +41,11 @@ const PROOF_PATH = "core/move-proof";
 const PROOF = new JsonRow<Proof>("the proof of a move", { version: 1 });
 
 export function completeImportPaths(services: Services): readonly SystemPath[] {
-  return [statePath(services), proofPath(services), cutOverPath(services)];
+  return [statePath(services), rehearsalPath(services), proofPath(services), cutOverPath(services)];
 }
 
-function statePath({ namespaceKeys }: Services): SystemPath {
+function statePath(services: Services): SystemPath {
+  const { namespaceKeys } = services;
   return defineSystemPath({
     pattern: "move",
     withoutTrash: "It abandons a move, which can be started again.",
@@ -118,9 +120,11 @@ function statePath({ namespaceKeys }: Services): SystemPath {
         },
       },
       delete: {
-        summary: "Abandon the move.",
-        handler({ transaction: tx }) {
+        summary: "Abandon the move, and discard its rehearsal.",
+        handler(context) {
+          const tx = context.transaction;
           if (findImport(namespaceKeys, tx)?.state === "cut-over") throw refused("the move was cut over");
+          abandonRehearsal(services, context);
           writeImport(namespaceKeys, tx, undefined);
           namespaceKeys.view(tx, SYSTEM_SCOPE).delete(PROOF_PATH);
           return { kind: "empty" };
@@ -192,21 +196,29 @@ function proofPath({ namespaceKeys }: Services): SystemPath {
   });
 }
 
-function cutOverPath({ namespaceKeys }: Services): SystemPath {
+function cutOverPath(services: Services): SystemPath {
+  const { namespaceKeys } = services;
   return defineSystemPath({
     pattern: "move/cut-over",
     access: "sudo",
     effect: { class: "access", also: "move" },
+    run: "effect",
     operations: {
       update: {
-        summary: "End the move.",
-        handler({ transaction: tx, nowMs }) {
-          const move = requireImport(namespaceKeys, tx);
-          if (move.state === "cut-over") return { kind: "empty" };
-          if (PROOF.read(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH) === undefined) {
-            throw refused("the last import has not reached its end: repeat `strongroom import -complete`");
-          }
-          writeImport(namespaceKeys, tx, { ...move, state: "cut-over", cutOverMs: Math.floor(nowMs) });
+        summary: "Discard the rehearsal, and end the move.",
+        async handler(context) {
+          await closeRehearsal(services, context, {
+            check(tx) {
+              const proof = PROOF.read(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH);
+              if (requireImport(namespaceKeys, tx).state === "open" && proof === undefined)
+                throw refused("the last import has not reached its end: repeat `strongroom import -complete`");
+            },
+            end(tx) {
+              const move = requireImport(namespaceKeys, tx);
+              const cutOverMs = Math.floor(context.nowMs);
+              if (move.state === "open") writeImport(namespaceKeys, tx, { ...move, state: "cut-over", cutOverMs });
+            },
+          });
           return { kind: "empty" };
         },
       },

@@ -38,20 +38,20 @@ describe("a moved lease", () => {
     expect(outside.asked).toHaveLength(3);
   });
 
-  it("that is revoked here waits for the cut-over, and no import revives it", async () => {
+  it("that is revoked here stays valid outside, and the next import brings it again", async () => {
     await move.bring("tokens", [move.token("a"), move.token("b")]);
     await move.bring("leases", [lease("own"), lease("held", { token: "a" }), lease("freed", { token: "a" })]);
     await move.bring("leases", [lease("freed", { token: "b" })]);
     expect(await code("revoke", "own")).toContain("only the old server revokes this lease");
     await move.write("auth/token/revoke", { token: oldId("a") });
     await move.pass();
-    expect((await move.put("leases", [lease("own"), lease("held"), lease("late", { token: "a" })])).ended).toEqual(
-      ["own", "held"].map(idOf),
-    );
-    expect(outside.asked).toEqual([]);
+    expect(await move.ledger("leases")).toEqual({ [idOf("own")]: "", [idOf("held")]: "", [idOf("freed")]: "d" });
+    await move.bring("tokens", [move.token("a")]);
+    await move.bring("leases", [lease("own"), lease("held", { token: "a" })]);
     await move.cutOver();
     await move.pass();
-    expect(outside.asked.toSorted()).toEqual(["held", "late", "own"]);
+    expect(outside.asked).toEqual([]);
+    expect([await code("renew", "own"), await code("renew", "held")]).toEqual(["ok", "ok"]);
     await move.write("auth/token/revoke", { token: oldId("b") });
     await move.pass();
     expect(outside.asked).toContain("freed");
@@ -152,6 +152,25 @@ describe("a moved lease", () => {
     await move.write("auth/token/revoke-self", {}, client);
     await move.pass();
     expect(outside.asked).toEqual(["a.Xy12Ab"]);
+  });
+});
+
+describe("the rehearsal of a move", () => {
+  it("changes no credential outside, by a request or by a job, until the cut-over", async () => {
+    await move.write("sys/move/rehearsal");
+    await move.write("db/rotations/app", { period: "10s" });
+    const work = async () => {
+      await move.pass(20_000);
+      await move.world.runTasks("scheduler");
+    };
+    for (const path of ["db/rotation", "db/root-rotation"])
+      await expect(move.write(path)).rejects.toThrow("a move is open");
+    await work();
+    expect(outside.rotations).toEqual([]);
+    await move.cutOver();
+    await move.write("db/root-rotation");
+    await work();
+    expect(outside.rotations).toEqual(["root-rotation", "app"]);
   });
 });
 

@@ -156,17 +156,28 @@ describe("a moved token", () => {
     ["its tree", "auth/token/revoke", { token: held("a") }, []],
     ["itself alone", "auth/token/revoke-orphan", { token: held("b") }, ["a", "c"]],
     ["a prefix", "sys/leases/revoke-prefix/auth/token/create", { sync: false }, []],
-    ["an offboarding", "sys/offboard/b", {}, ["a"]],
-  ])("is revoked by %s, and no later import revives it", async (_way, path, body, left) => {
+  ])("is revoked by %s, and the next import brings it again", async (_way, path, body, left) => {
     await move.bring("tokens", family());
     await move.write(path, body);
     await move.pass();
     expect(await working("a", "b", "c")).toEqual(left);
-    const { ended } = await move.put("tokens", [...family(), move.token("d", { parent: "b" })]);
-    expect(ended).toEqual(["a", "b", "c", "d"].filter((name) => !left.includes(name)));
-    await move.end("tokens", "b");
-    expect((await move.put("tokens", [move.token("b")])).ended).toEqual(["b"]);
-    expect(await working("a", "b", "c", "d")).toEqual(left);
+    expect(Object.values(await move.ledger("tokens")).filter((digest) => digest === "d")).toHaveLength(
+      left.includes("a") ? 1 : 0,
+    );
+    await move.bring("tokens", family());
+    expect(await working("a", "b", "c")).toEqual(["a", "b", "c"]);
+    await move.write("auth/token/revoke", { token: held("a") });
+    expect(await working("a", "b", "c")).toEqual([]);
+  });
+
+  it("stays ended by an offboarding, also after its cutoff has expired", async () => {
+    await move.write("sys/move/rehearsal");
+    await move.bring("tokens", family());
+    await move.write("sys/offboard/b");
+    await move.pass(40 * 24 * HOUR_MS);
+    await move.world.runTasks("scheduler");
+    expect((await move.put("tokens", [move.token("a"), move.token("b", { parent: "a" })])).ended).toEqual(["b"]);
+    expect(await working("a", "b", "c")).toEqual(["a"]);
   });
 
   it("has the origin that it would have got here", async () => {
@@ -178,14 +189,14 @@ describe("a moved token", () => {
     const holders = JSON.stringify(await move.write("sys/policies/who-can", { path: "secret/data/a" }));
     expect(holders).toContain('"b"');
     await move.write("auth/token/revoke-orphan", { token: held("a") });
-    await move.bring("tokens", [move.token("b", { parent: "a" })]);
+    await move.bring("tokens", [move.token("b")]);
     await move.write("sys/offboard/auth/token/roles/ci");
     expect(await working("b")).toEqual([]);
     const later = move.token("c", { role: "ci", path: "auth/token/create/ci", issue_time: move.nowMs + 5000 });
     expect((await move.put("tokens", [later])).ended).toEqual(["c"]);
   });
 
-  it("follows a renewal at the old server even after its copy has expired, and keeps a later one made here", async () => {
+  it("follows a renewal at the old server even after its copy has expired, and undoes one made here", async () => {
     const items = family();
     await move.bring("tokens", items);
     await move.pass(2 * HOUR_MS);
@@ -200,7 +211,7 @@ describe("a moved token", () => {
     await move.pass(1000);
     await move.write("auth/token/renew-self", { increment: "3h" }, { token: held("a") });
     await move.bring("tokens", renewed);
-    expect(await lookUp("a")).toMatchObject({ ttl: 3 * 3600 });
+    expect(await lookUp("a")).toMatchObject({ ttl: 3599 });
   });
 
   it("ends when it has ended at the old server, and comes again if it was only withheld", async () => {
@@ -269,18 +280,18 @@ describe("a moved cubbyhole", () => {
     value: JSON.stringify(content),
   });
 
-  it("follows the old server, except for what was deleted here", async () => {
+  it("follows the old server, also in what was deleted or changed here", async () => {
     await move.bring("tokens", [move.token("a")]);
     await move.bring(
       "cubbyholes",
       ["x", "y", "z"].map((path) => value("a", path, { n: 1 })),
     );
     await world.call("delete", "cubbyhole/y", { token: held("a") });
-    expect((await move.put("cubbyholes", [value("a", "x", { n: 2 }), value("a", "y", { n: 2 })])).ended).toEqual([
-      "a/y",
-    ]);
+    await move.write("cubbyhole/x", { n: 9 }, { token: held("a") });
+    expect(await move.ledger("cubbyholes")).toEqual({ "a/x": "", "a/y": "", "a/z": "d" });
+    await move.bring("cubbyholes", [value("a", "x", { n: 2 }), value("a", "y", { n: 2 })]);
     await move.end("cubbyholes", "a/z");
-    expect(bodyOf(await world.call("list", "cubbyhole/", { token: held("a") }))).toEqual({ keys: ["x"] });
+    expect(bodyOf(await world.call("list", "cubbyhole/", { token: held("a") }))).toEqual({ keys: ["x", "y"] });
     expect(bodyOf(await world.call("read", "cubbyhole/x", { token: held("a") }))).toEqual({ n: 2 });
   });
 

@@ -1,5 +1,5 @@
 /** Ends the logins, tokens, links and webhooks of a client. Each step can be repeated. */
-import { enterNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
+import { enterNamespace, isBehindSeal, type Namespace, noteOffboarding } from "@strongroom/core/common";
 import { requireRankFor } from "@strongroom/core/identity";
 import { recordSubject } from "@strongroom/core/token";
 import { asOffboarded, isOffboarded } from "@strongroom/logical/bridge";
@@ -40,6 +40,7 @@ export async function endLogins(run: Offboarding, target: Target): Promise<void>
     if (entity !== undefined) disableEntity(run, tx, entity.id);
     // All that was issued in a namespace has ended with its deletion.
     if (!client.namespace.isTrashed) tokens.cutoffs.set(tx, subjects, run.nowMs());
+    noteOffboarding(run.services.identities.rows, tx, subjects);
   });
   if (role !== undefined) await run.request("delete", run.report.pathOf(client.namespace, role));
 }

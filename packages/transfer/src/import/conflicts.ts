@@ -30,6 +30,8 @@ export class Conflicts {
   /** Returns the reason for which the destination stays as it is. */
   of(change: Change, found: Item | undefined): string | undefined {
     const earlier = this.#run.record.get(change.item.path);
+    if (found === undefined && this.#wasOffboarded(change.item))
+      return `it was offboarded here${this.#remedyForEndedAccess()}`;
     if (found === undefined) return earlier && this.#withDeletion(change.item, earlier);
     const fields = differences(found.body, change.wanted).join(", ");
     if (this.#run.addsOnly && !this.#provenance.isBlank(found)) return `it differs in ${fields}`;
@@ -39,11 +41,15 @@ export class Conflicts {
     return this.#withEarlierCopy(change, found, { fields, earlier });
   }
 
-  /** Until the cut-over of a complete move the source wins, but access that was ended here stays so. */
-  #withDeletion({ kind }: Item, { login }: Imported): string | undefined {
-    const hasEndedAccess = login === true || kind.withId !== undefined;
+  /** Until the cut-over of a complete move the source wins, but access that was ended here outside its rehearsal stays so. */
+  #withDeletion({ kind, path }: Item, { login }: Imported): string | undefined {
+    const hasEndedAccess = (login === true || kind.withId !== undefined) && !this.#run.record.isRehearsed(path);
     if (this.#run.snapshot !== undefined && !hasEndedAccess) return undefined;
     return `it was deleted here${this.#remedyForEndedAccess()}`;
+  }
+
+  #wasOffboarded({ id = "", path }: Item): boolean {
+    return this.#run.offboarded.has(id) || this.#run.offboarded.has(path);
   }
 
   #withLocalObject({ item, wanted }: Change, found: Item, fields: string): string | undefined {
@@ -58,8 +64,9 @@ export class Conflicts {
     found: Item,
     { fields, earlier }: { readonly fields: string; readonly earlier: Imported },
   ): string | undefined {
-    const { snapshot, replace } = this.#run;
-    const sourceWins = snapshot !== undefined && found.body["disabled"] !== true;
+    const { snapshot, replace, record } = this.#run;
+    const isRehearsed = record.isRehearsed(item.path) && found.body["offboarded"] !== true;
+    const sourceWins = snapshot !== undefined && (found.body["disabled"] !== true || isRehearsed);
     if (!sourceWins && !this.#provenance.isAsImported(found, item.path))
       return `it was changed here, and ${found.path} differs in ${fields}${this.#remedyForEndedAccess()}`;
     if (this.#lockOuts.includes(found)) return `its entity was disabled here${this.#remedyForEndedAccess()}`;

@@ -48,7 +48,14 @@ async function writesOf(method: string, body: Body, more: Partial<Kind> = {}): P
   const backend = backendOf(CATALOGUE, { category: "auth", type: method }) ?? expect.unreachable();
   const kind = kindsIn(backend).find(({ path }) => path === "role/") ?? expect.unreachable();
   const place = { namespace: "", mount: "auth/m/", name: "web", path: "auth/m/role/web" };
-  const options = { plans: false, addsOnly: false, replace: false, deletes: false, keepIds: false };
+  const options = {
+    plans: false,
+    addsOnly: false,
+    replace: false,
+    deletes: false,
+    keepIds: false,
+    offboarded: new Set<string>(),
+  };
   const copier = new Copier({ ...run, ...options, administrators: new Administrators(run), catalogue: CATALOGUE });
   await copier.copy({ ...place, kind: { ...kind, ...more }, body, id: undefined, selected: true });
   return written;

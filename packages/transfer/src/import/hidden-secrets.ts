@@ -1,6 +1,7 @@
 /**
  * The secrets of an object that no read shows. The record has their digest and the destination's stamp of the object, so an
- * import replaces its own placeholder or an earlier password, and never one that was entered or rotated here.
+ * import replaces its own placeholder or an earlier password, and one that was entered here only if that was in the
+ * rehearsal of a move.
  */
 
 import { RefusedError } from "../failures.ts";
@@ -44,9 +45,16 @@ export class HiddenSecrets {
     return Boolean(this.#run.record.get(this.#key)?.digest);
   }
 
+  get #isRehearsed(): boolean {
+    return this.join !== undefined && this.#run.record.isRehearsed(this.#key);
+  }
+
   /** True if the source has secrets that an existing object has not got yet, and may get. Otherwise it may set `problem`. */
   async areDue(found: Item, isUntouched: boolean): Promise<boolean> {
-    if (this.join === undefined || this.#run.record.get(this.#key)?.digest === this.#digest) return false;
+    if (this.join === undefined) return false;
+    const { digest, here } = this.#run.record.get(this.#key) ?? {};
+    if (digest === this.#digest)
+      return this.#isRehearsed && here !== undefined && here !== (await this.#stampOf(found));
     if (await this.mayReplace(found, isUntouched)) return true;
     this.problem = KEPT;
     return false;
@@ -60,7 +68,7 @@ export class HiddenSecrets {
       if (found === undefined) return true;
       if (this.join?.fits !== undefined) return this.join.fits(found, isImported);
       const { here, partial } = record.get(this.#key) ?? {};
-      if (partial || (isUntouched && !isImported)) return true;
+      if (partial || this.#isRehearsed || (isUntouched && !isImported)) return true;
       return here !== undefined && here === (await this.#stampOf(found));
     };
     this.#isOwn ??= judge();

@@ -31,6 +31,8 @@ export interface ImportRun {
   readonly clusterId: string;
   /** The source's opened snapshot, in a complete move. It has only mounts that are the same at the running source. */
   readonly snapshot?: Snapshot | undefined;
+  /** The IDs of the entities and the paths of the roles that were offboarded here during the move. */
+  readonly offboarded: ReadonlySet<string>;
   /** Finds the secrets of an object in that snapshot. */
   readonly joinOf?: JoinOf | undefined;
 }

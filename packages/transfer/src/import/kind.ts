@@ -105,7 +105,9 @@ export interface Kind {
   /** What an operator must enter or issue again, with the command. */
   readonly credential?: (body: Body, item: Place) => string | undefined;
   /** Throws `RemoteError` if `write` would destroy something of the existing object. A plan calls it too. */
-  readonly check?: (write: Omit<Write, "keptId"> & { readonly found: Item }) => Promise<void> | void;
+  readonly check?: (
+    write: Omit<Write, "keptId"> & { readonly found: Item; readonly isRehearsed: boolean },
+  ) => Promise<void> | void;
   /** Throws `RemoteError` if the destination could not take the object. It precedes the write, and a plan calls it too. */
   readonly trial?: (target: PacedApi, body: Body) => Promise<void>;
   /** Writes what a single request to its path cannot. All settings are passed on. Returns the ID of a new object. */

@@ -1,4 +1,4 @@
-/** The entities that were offboarded or disabled at the destination, and not by an import. No import lets their clients in. */
+/** The entities that were offboarded or disabled at the destination, and neither by an import nor in the rehearsal of a move. No import lets their clients in. */
 import type { ImportRun } from "./import-run.ts";
 import type { Item } from "./kind.ts";
 import type { Provenance } from "./provenance.ts";
@@ -12,7 +12,8 @@ export class LockOuts {
   constructor({ to, record }: Pick<ImportRun, "record" | "to">, provenance: Provenance) {
     const [items, sourcePaths] = [[...to.items.values()], record.sourcePaths()];
     for (const entity of items.filter(({ kind, body }) => kind === ENTITIES && body["disabled"])) {
-      if (entity.body["offboarded"] || !provenance.isAsImported(entity, sourcePaths.get(entity.path) ?? ""))
+      const path = sourcePaths.get(entity.path) ?? "";
+      if (entity.body["offboarded"] || !(record.isRehearsed(path) || provenance.isAsImported(entity, path)))
         this.#entityIds.add(entity.id);
     }
     for (const alias of items.filter((item) => item.kind === ENTITY_ALIASES && this.includes(item)))

@@ -64,7 +64,8 @@ export class ObjectWriter {
     // What is created again has lost all that was in it.
     if (found === undefined && record.get(item.path) && kind.stage === "mount") record.forget(mountPathOf(item));
     const isCopy = found !== undefined && provenance.isAsImported(found, item.path) && hidden?.wereImported === true;
-    if (found) await (hidden?.join ?? kind).check?.({ ...this.#run, item, body, found, isCopy });
+    const isRehearsed = record.isRehearsed(item.path);
+    if (found) await (hidden?.join ?? kind).check?.({ ...this.#run, item, body, found, isCopy, isRehearsed });
     if (found !== undefined && kind === ENTITY_ALIASES && !plans)
       await provenance.loginEntities.adopt(target, found, body["canonical_id"]);
     const stored = plans

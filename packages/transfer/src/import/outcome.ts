@@ -8,7 +8,7 @@ import type { ImportRun } from "./import-run.ts";
 export interface ImportOutcome {
   readonly run: ImportRun;
   readonly copier: Copier;
-  /** `overwritten` has the paths of the copies whose changes `-delete` has destroyed. */
+  /** `overwritten` has the paths of the copies whose changes the import has destroyed. */
   readonly secrets: Outcome & { readonly overwritten: readonly string[] };
   readonly certificates: CertificatesOutcome;
   readonly deleter: Deleter;

@@ -24,6 +24,7 @@ import { checkNames, dropLeftovers } from "./leftovers.ts";
 import { planGuard, planRoom } from "./make-room.ts";
 import { type Affected, otherEffects } from "./other-effects.ts";
 import { ImportRecord } from "./record.ts";
+import { resumeRehearsal } from "./rehearsal.ts";
 import type { Room } from "./room.ts";
 import { differences } from "./settings.ts";
 import { freeSetupMount } from "./setup-mount.ts";
@@ -85,6 +86,7 @@ export async function planImport(
   await record.read();
   if (options.keepIds) record.keepIds();
   const complete = options.complete && checkSnapshot(options.complete, { source, from, record }, selection);
+  const offboarded = complete ? await resumeRehearsal(complete.root, { target, record }) : new Set<string>();
   const [clusterId, snapshot] = [name.slice(0, name.indexOf(" ")), complete?.snapshot];
   const ends = { from, to, record, caller: addsOnly ? undefined : await callerOf(target) };
   const administrators: Room = addsOnly
@@ -98,6 +100,7 @@ export async function planImport(
     record,
     administrators: new Administrators(ends),
     gaps: new Gaps(),
+    offboarded,
     joinOf: snapshot && joinsOf(ROW_IMPORTERS, snapshot, { source, clusterId }),
   };
   const run = { ...options, ...state, snapshot, catalogue, clusterId, addsOnly, plans: false };

@@ -11,6 +11,7 @@ const ROOT_TOKENS = "?root-tokens";
 const KEEPS_IDS = "?keep-ids";
 const NODE = "?node ";
 const SNAPSHOT = "?snapshot";
+const MERGE = "?merge";
 const CARRIED = "?carried ";
 
 export interface Imported {
@@ -33,11 +34,15 @@ export interface Imported {
   readonly here?: string;
   /** The time in milliseconds at which a version of the secret deletes itself, and the stamps prove nothing any more. */
   readonly until?: number;
+  /** The ID of the move in whose rehearsal the entry was written. */
+  readonly move?: string | undefined;
 }
 
 export class ImportRecord {
   /** Why the record cannot be read or kept. `-replace` then keeps what it cannot judge. */
   problem: string | undefined;
+  /** The ID of the open move, if the destination discards its rehearsal. Entries that are set from then on name it. */
+  rehearsal: string | undefined;
   readonly #api: PacedApi | undefined;
   /** The beginning of the names of this source's parts. */
   readonly #prefix: string;
@@ -66,6 +71,7 @@ export class ImportRecord {
   draft(): ImportRecord {
     const draft = new ImportRecord(undefined, "");
     for (const [name, shard] of this.#shards) draft.#shards.set(name, new Map(shard));
+    draft.rehearsal = this.rehearsal;
     return draft;
   }
 
@@ -102,6 +108,21 @@ export class ImportRecord {
     this.set(NODE + node, { digest: address });
   }
 
+  /** True if the first complete import has met objects of the destination's own. Undefined before that import. */
+  get isMerge(): boolean | undefined {
+    const digest = this.get(MERGE)?.digest;
+    return digest === undefined ? undefined : digest === "true";
+  }
+
+  set isMerge(isMerge: boolean) {
+    this.set(MERGE, { digest: String(isMerge) });
+  }
+
+  /** True if the entry is from the open move, so that whatever differs from it here is a change of the rehearsal. */
+  isRehearsed(path: string): boolean {
+    return this.rehearsal !== undefined && this.get(path)?.move === this.rehearsal;
+  }
+
   /** The Raft index of the newest snapshot that an import has used, or 0. */
   get snapshotIndex(): number {
     return Number(this.get(SNAPSHOT)?.digest ?? 0);
@@ -136,7 +157,8 @@ export class ImportRecord {
     return this.#added.has(path);
   }
 
-  set(path: string, imported: Imported | undefined): void {
+  set(path: string, given: Imported | undefined): void {
+    const imported = given && { ...given, move: this.rehearsal };
     if (JSON.stringify(this.get(path)) === JSON.stringify(imported)) return;
     const name = shardOf(path);
     const shard = this.#shards.getOrInsertComputed(name, () => new Map());

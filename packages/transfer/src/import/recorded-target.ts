@@ -25,7 +25,7 @@ import type { ImportRecord } from "./record.ts";
 const CHECKS_AT_ONCE = 32;
 
 export class RecordedTarget extends ServerTarget {
-  /** The paths of the copies whose changes `-delete` destroys. */
+  /** The paths of the copies whose changes the import destroys. */
   readonly overwritten: Set<string> = new Set();
   readonly #run: ImportRun;
   readonly #source: ServerSource;
@@ -97,11 +97,12 @@ export class RecordedTarget extends ServerTarget {
     return super.putSecret(mount, secret, exists);
   }
 
-  /** In a complete move the source also wins over values that were written here, but only `-delete` destroys them. */
+  /** In a complete move the source also wins over values that were written here, but outside its rehearsal only `-delete` destroys them. */
   #replaces(path: string, found: Secret, original: Secret): boolean {
     const { record, replace, snapshot, deletes } = this.#run;
     if (isAsImported(record, path, found)) return replace;
-    if (snapshot === undefined || !deletes || record.get(secretKey(path)) === undefined) return false;
+    if (snapshot === undefined || record.get(secretKey(path)) === undefined) return false;
+    if (!deletes && !record.isRehearsed(secretKey(path))) return false;
     if (digestOf(found) !== digestOf(original)) this.overwritten.add(path);
     return true;
   }

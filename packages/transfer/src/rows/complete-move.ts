@@ -6,6 +6,8 @@ import type { ImportRun } from "../import/import-run.ts";
 import { openMove, withdrawProof } from "../import/import-state.ts";
 import { mountItemPath, mountPathOf } from "../import/inventory.ts";
 import { put, type Stage } from "../import/kind.ts";
+import { type Before, beforeImport, madeHere } from "../import/made-here.ts";
+import { discardRehearsal } from "../import/rehearsal.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Selection } from "../selection.ts";
 import { SnapshotError } from "../snapshot/errors.ts";
@@ -73,12 +75,14 @@ export class CompleteImport {
   outdated: string | undefined;
   readonly #complete: Complete;
   readonly #arrivals: Arrivals;
+  readonly #before: Before;
   readonly #context: Omit<RowContext, "accessCheck">;
   /** The last time at which the source is known to have been as its snapshot has it. */
   #currentMs: number;
   /** Its Raft index at that time. */
   #currentIndex: number;
   #voters: readonly string[] = [];
+  #changedHere: ReadonlySet<string> | undefined;
 
   constructor(complete: Complete, parts: Pick<RowContext, "copier" | "plans" | "progress" | "run">) {
     const { snapshot } = complete;
@@ -87,10 +91,12 @@ export class CompleteImport {
     this.#currentMs = snapshot.savedMs;
     this.#currentIndex = snapshot.index;
     this.#arrivals = new Arrivals(parts.run, parts.copier);
+    this.#before = beforeImport(parts.run);
     this.#context = {
       ...parts,
       ...complete,
       rotations: new Map(),
+      changedHere: () => this.#changedHere,
       hasArrived: (mount) => mounts.has(mount) && this.#arrivals.hasArrived(mount),
       tally: ({ path }) => {
         if (!this.tallies.has(path)) this.tallies.set(path, new Tally());
@@ -99,12 +105,15 @@ export class CompleteImport {
     };
   }
 
-  /** Opens the move at the destination. It is the first write. */
+  /** Opens the move at the destination, and discards its rehearsal. It is the first write. */
   async open(): Promise<void> {
     const { root, caCertificate, snapshot, rootTokens } = this.#complete;
     const { run } = this.#context;
     this.#voters = await openMove(root, run, { ...snapshot, caCertificate });
     run.record.bringsRootTokens = rootTokens;
+    const { changed, notes } = await discardRehearsal(root, run, this.#complete);
+    this.#changedHere = changed;
+    for (const note of notes) this.#context.tally({ path: "sys/" }).notes.add(note);
     run.record.snapshotIndex = snapshot.index;
     await run.record.save();
   }
@@ -129,10 +138,8 @@ export class CompleteImport {
 
   /** Completes the count of each mount, and reports the gaps. */
   async finish(plan: Plan, outcome: Outcome): Promise<void> {
-    const { run, snapshot, hasArrived, tally, plans } = this.#context;
-    const mounts = plan.mounts.filter(
-      ({ mount }) => this.#context.copier.results.get(mountItemPath(mount))?.state !== "failed",
-    );
+    const { run, copier, snapshot, hasArrived, tally, plans } = this.#context;
+    const mounts = plan.mounts.filter(({ mount }) => copier.results.get(mountItemPath(mount))?.state !== "failed");
     await proveSecrets(this.#context, { source: this.#complete.secrets, plan: { ...plan, mounts }, outcome });
     this.#countSettings();
     for (const mount of snapshot.mounts.filter((each) => this.#arrivals.isSelected(each))) {
@@ -148,6 +155,7 @@ export class CompleteImport {
     this.outdated =
       (await this.#checkSelection()) ??
       (plans ? undefined : await this.#checkSource(run.source, this.#complete.download));
+    for (const gap of await madeHere(run, { copier, secrets: plan, before: this.#before })) run.gaps.reported.push(gap);
     if (this.outdated !== undefined) run.gaps.reported.push({ path: "snapshot", reason: this.outdated });
   }
 

@@ -57,7 +57,7 @@ async function copyAll(rows: RowContext, tally: Tally): Promise<void> {
   await leased.endRest(tally, "leases");
   await copyLeases(context, leased, leases, byId);
 
-  // What goes with a token counts as revoked here, and would never come again. So a token goes after all that it has.
+  // A token takes along its children and leases, which the source may have given to another. So it goes after all that it has.
   const depths = new Map(decisions.map(({ token, depth }) => [token.name, depth]));
   await tokens.endRest(tally, "tokens", (name) => -(depths.get(name) ?? -1));
   noteBatchTokens(context);

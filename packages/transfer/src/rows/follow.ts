@@ -11,9 +11,9 @@ export interface Followed<T> {
   readonly folder: string;
   /** A function for each name, which returns the thing as JSON. It may throw `RowError`. */
   readonly wanted: ReadonlyMap<string, () => T>;
-  /** Is called for what is new or changed at the source. It must not replace what was changed here. */
-  write(name: string, value: T): Promise<unknown>;
-  /** True for a thing that was deleted here, and is written again because the source wins. */
+  /** Is called for what is new or changed at the source. `replaces`: what is here is a change of the rehearsal, and gives way. */
+  write(name: string, value: T, replaces: boolean): Promise<unknown>;
+  /** True for a thing that was deleted or changed here, and is written again because the source wins. */
   isMissing?(name: string): Promise<boolean> | boolean;
   /** Ends what the source no longer has. After false, the next import tries again. */
   remove(name: string): Promise<unknown>;
@@ -35,7 +35,7 @@ export async function follow<T>(
       const value = read();
       const digest = record.digest(prefix + name, value);
       if (!plans && (record.get(prefix + name + SUFFIX)?.digest !== digest || (await followed.isMissing?.(name)))) {
-        await followed.write(name, value);
+        await followed.write(name, value, record.isRehearsed(prefix + name + SUFFIX));
         record.set(prefix + name + SUFFIX, { digest });
       }
       arrived.push(name);

@@ -80,14 +80,29 @@ async function copyEnrolments(mount: SnapshotMount, context: RowContext): Promis
     return { method_id: method, entity_id: entity };
   };
   const path = `${mount.path}import/totp`;
+  const changed = context.changedHere();
+  const replace = changed && { replace: true };
+  for (const name of enrolledHere(mount, context).filter((each) => !wanted.has(each)))
+    await tally(mount).attempt(ENROLMENTS, name, () => put(run.target, path, { ...idsOf(name), ...replace }));
   return follow(context, mount, {
     what: ENROLMENTS,
     folder: "mfa/totp/",
     wanted,
-    write: (name, seed) => put(run.target, path, { ...idsOf(name), ...seed }),
+    write: (name, seed) => put(run.target, path, { ...idsOf(name), ...seed, ...replace }),
+    // The rehearsal may have destroyed any of them. The destination leaves an equal one as it is.
+    isMissing: () => changed !== undefined,
     // The entity or the method may be gone.
     remove: (name) => run.target.call({ method: "PUT", path, body: JSON.stringify(idsOf(name)) }, [400]),
   });
+}
+
+/** Returns the names of the enrolments that the source's entities have made in the rehearsal, with the source's methods. */
+function enrolledHere(mount: SnapshotMount, { copier, changedHere }: RowContext): readonly string[] {
+  const folder = `${mount.path}mfa/totp/`;
+  const names = [...(changedHere() ?? [])].flatMap((path) =>
+    path.startsWith(folder) ? path.slice(folder.length) : [],
+  );
+  return names.filter((name) => name.split("/").every((id) => copier.ids.get(id) === id));
 }
 
 export function* entitiesOf({ rows }: SnapshotMount): Generator<Message, void> {

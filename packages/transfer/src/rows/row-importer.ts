@@ -56,6 +56,8 @@ export interface RowContext {
   readonly progress: Progress;
   /** True for a mount of any type that is selected, has arrived here, and is the same in the snapshot and at the source. */
   readonly hasArrived: (mount: SnapshotMount) => boolean;
+  /** The paths of the passwords and TOTP secrets that were set here. Undefined if this import keeps them, as a merge does. */
+  readonly changedHere: () => ReadonlySet<string> | undefined;
   /** The time at which the source will next rotate each static role, by the role's path. */
   readonly rotations: Map<string, number>;
   /** Returns the mount's lines in the table of the report. */

@@ -38,7 +38,8 @@ const joinKey: Joiner = (item, { rows }) => {
   return {
     secrets: { versions: [...times], keys: policy.body["keys"] },
     fits: () => true,
-    check: async ({ found, isCopy, ...servers }) => {
+    check: async ({ found, isCopy, isRehearsed, ...servers }) => {
+      if (isRehearsed) return;
       if ((isCopy && found.body["first_own_version"] === undefined) || (await isSameKey(servers, times, found))) return;
       const remedy = `${command("write", `${item.path}/config`, "deletion_allowed=true")} && ${command("delete", item.path)}`;
       const reason = "the key here has a version that the source's lacks, and is kept. If no ciphertext needs it";

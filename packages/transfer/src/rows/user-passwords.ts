@@ -1,4 +1,4 @@
-/** The passwords of userpass, as their hashes. The destination refuses one for a user whose password was set there. */
+/** The passwords of userpass, as their hashes. One that was set here stays, unless that was in the rehearsal. */
 import { put, sourceOf } from "../import/kind.ts";
 import { RowError } from "../snapshot/errors.ts";
 import type { Row } from "../snapshot/folder.ts";
@@ -31,8 +31,16 @@ export const USERPASS_ROWS: RowImporter = {
       what: WHAT,
       folder: "users/",
       wanted,
-      write: (name, hash) =>
-        put(run.target, `${mount.path}users/${name}/password`, { password_hash: hash, imported_from: from }),
+      write: (name, hash, replace) =>
+        put(run.target, `${mount.path}users/${name}/password`, {
+          password_hash: hash,
+          imported_from: from,
+          ...(replace && { replace }),
+        }),
+      isMissing(name) {
+        const path = `${mount.path}users/${name}`;
+        return copier.writes.get(path) === "new" || context.changedHere()?.has(path) === true;
+      },
       // `-delete` removes the user.
       remove: () => Promise.resolve(),
     });

@@ -43,6 +43,8 @@ export interface TotpMethod {
   readonly original?: AppSettings;
 }
 
+const SECRETS = "mfa/secret/";
+
 /** The settings that an authenticator app keeps from its enrolment, whatever the method's are by now. */
 type AppSettings = Pick<TotpMethod, "algorithm" | "digits" | "periodSeconds">;
 
@@ -182,6 +184,21 @@ export class MfaStore {
     writeJson(this.#rows.view(tx), secretPath(method.id, entityId), row);
   }
 
+  /** Lists the TOTP secrets of the transaction's namespace that no other server has enrolled. */
+  async ownEnrolments(tx: Transaction): Promise<readonly { readonly entityId: string; readonly methodId: string }[]> {
+    const view = this.#rows.view(tx);
+    const found: { entityId: string; methodId: string }[] = [];
+    for (const folder of await view.list(SECRETS)) {
+      const entityId = folder.slice(0, -1);
+      for (const methodId of await view.list(SECRETS + folder)) {
+        if (readJson<MfaSecret>(view, secretPath(methodId, entityId))?.imported === undefined)
+          found.push({ entityId, methodId });
+      }
+      await tx.pacer.step();
+    }
+    return found;
+  }
+
   deleteSecret(tx: Transaction, methodId: string, entityId: string): void {
     this.#rows.view(tx).delete(secretPath(methodId, entityId));
   }
@@ -248,5 +265,5 @@ export class MfaStore {
 }
 
 function secretPath(methodId: string, entityId: string): string {
-  return `mfa/secret/${entityId}/${methodId}`;
+  return `${SECRETS}${entityId}/${methodId}`;
 }

@@ -21,7 +21,7 @@ import {
 } from "@strongroom/logical";
 import { keepExposure } from "../../common/exposures.ts";
 import { addressNameOf } from "../../common/name-field.ts";
-import { PAUSED_FIELD } from "../../common/paused-role.ts";
+import { PAUSED_FIELD, requireResumable } from "../../common/paused-role.ts";
 import { restoreStaticRole } from "../../common/trashed-static-role.ts";
 import {
   busyError,
@@ -129,6 +129,7 @@ function save(context: RequestContext, fields: Given): LogicalResponse {
   };
   if (role.paused && (role.claim?.busyUntilMs ?? 0) > nowMs) throw busyError();
   if (role.paused || (before !== undefined && !before.paused)) return store(role);
+  if (before !== undefined) requireResumable(context);
   const prepared = context.prepared as Prepared | undefined;
   if (prepared?.before !== JSON.stringify(before ?? null)) return NEEDS_PREPARE;
   const { user } = prepared;

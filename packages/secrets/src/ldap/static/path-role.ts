@@ -17,7 +17,7 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { keepExposure } from "../../common/exposures.ts";
-import { PAUSED_FIELD, PENDING_PASSWORD_FIELD } from "../../common/paused-role.ts";
+import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requireResumable } from "../../common/paused-role.ts";
 import { ACCOUNTS, type AccountName, addAccount, isUntouched, removeAccount, requireAccount } from "../account-row.ts";
 import { CONFIG } from "../config-row.ts";
 import { listOperation, NAME_FIELD, nameOf } from "../names.ts";
@@ -132,6 +132,7 @@ function update(context: RequestContext, _request: LogicalRequest, fields: RoleF
     ACCOUNTS.write(storage, accountId, { ...account, periodSeconds, dueMs });
     return { kind: "empty" };
   }
+  if (!pauses) requireResumable(context);
   if (account.pending !== undefined) throw rotationBusyError();
   const password = fields.get("password") || account.password;
   const changed = { ...account, password, periodSeconds, dueMs: nowMs + periodSeconds * 1000 };

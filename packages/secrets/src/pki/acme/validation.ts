@@ -84,6 +84,7 @@ export async function attemptValidation(
 
 export const ACME_VALIDATIONS: JobKind = {
   rows: QUEUE,
+  onlyReads: true,
   plan(storage, name) {
     const validation = ROW.read(storage, QUEUE + name);
     return validation && { dueMs: validation.dueMs, lane: `acme/${Math.floor(validation.dueMs) % LANES}` };

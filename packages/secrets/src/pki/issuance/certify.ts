@@ -4,10 +4,14 @@ import { type CertificateTemplate, newSerial, type SignatureOptions, writeCertif
 import { type StoredCertificate, storeCertificate } from "../certificates/certificate-row.ts";
 import { urlExtensions } from "../config/urls.ts";
 import { chainOf, type Issuer, signerOf } from "../issuers/issuer-row.ts";
+import { noteIssued } from "../revocation/rehearsal.ts";
 import { checkChainLimits } from "./chain-limits.ts";
 import type { GrantedValidity } from "./validity.ts";
 
-export type SigningContext = Pick<RequestContext, "storage" | "presentMs" | "mount" | "entropy" | "renderIdentity">;
+export type SigningContext = Pick<
+  RequestContext,
+  "storage" | "presentMs" | "isRehearsal" | "mount" | "entropy" | "renderIdentity"
+>;
 
 export interface Template extends CertificateTemplate {
   readonly validity: GrantedValidity;
@@ -30,13 +34,14 @@ export function certify(
   return issued;
 }
 
-/** Signs like `certify`, but stores nothing. */
+/** Signs like `certify`, but does not store the certificate. */
 export function signTemplate(
-  { storage, entropy }: SigningContext,
+  context: SigningContext,
   issuer: Issuer,
   template: Template,
   options: SignatureOptions,
 ): Issued {
+  const { storage, entropy } = context;
   const signer = signerOf(storage, issuer, "issuing-certificates", options);
   // The chain is read before the certificate is stored: a transaction that has written bypasses the cache of decoded rows.
   const chain = chainOf(storage, issuer);
@@ -48,5 +53,6 @@ export function signTemplate(
     signer,
   );
   const { notBeforeMs, notAfterMs, warnings } = template.validity;
+  noteIssued(context, { serial, authority: issuer.authority, notAfterMs });
   return { serial, der, authority: issuer.authority, notBeforeMs, notAfterMs, warnings, chain };
 }

@@ -84,7 +84,7 @@ function rotatePath(kind: CrlKind): PathDefinition {
 
 export const pathAdvanceCrls: PathDefinition = definePath({
   pattern: "crl/advance",
-  effect: { class: "setting", sharesRows: "it marks the CRLs for publication" },
+  effect: { class: "setting", sharesRows: "it marks the CRLs for publication", isLocal: true },
   fields: {},
   operations: {
     update: {

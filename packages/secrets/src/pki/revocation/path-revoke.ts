@@ -24,6 +24,7 @@ import { allIssuers, canSign, ISSUER_REF, markRevoked, requireIssuer } from "../
 import { issuerReply } from "../issuers/path-issuer.ts";
 import { certificateOfField, privateKeyOfField } from "../x509/parse.ts";
 import { republish } from "./crl-state.ts";
+import { requireRevocable } from "./rehearsal.ts";
 import { recordRevocation, revocationTimes } from "./revocation-row.ts";
 import { revoke, revokeCertificate } from "./revoke.ts";
 
@@ -85,6 +86,7 @@ const pathRevokeIssuer = definePath({
         const { storage, presentMs } = context;
         const issuer = requireIssuer(storage, fields.get("issuer_ref"));
         const { id, signedBy, revokedMs = Math.floor(presentMs()) } = issuer;
+        if (issuer.revokedMs === undefined) requireRevocable(context, issuer.serial);
         markRevoked(storage, issuer, revokedMs);
         if (signedBy !== "") {
           recordRevocation(context, { ...issuer, authority: signedBy });

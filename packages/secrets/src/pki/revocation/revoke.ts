@@ -18,6 +18,7 @@ import {
 import { CRL_CONFIG } from "../config/crl.ts";
 import { allIssuers } from "../issuers/issuer-row.ts";
 import type { WriteContext } from "../settings.ts";
+import { requireRevocable } from "./rehearsal.ts";
 import { type Revocation, readRevocation, recordRevocation, revocationOf } from "./revocation-row.ts";
 
 /** Undefined if the certificate has expired and needs no revocation. Throws `LogicalError` for an issuer. */
@@ -30,6 +31,7 @@ export function revoke(context: WriteContext, certificate: StoredCertificate): R
   if (issuer !== undefined)
     throw refused(`adding issuer (id: ${issuer.id}) to its own CRL is not allowed; use issuer/${issuer.id}/revoke`);
   if (notAfterMs < presentMs() && !CRL_CONFIG.read(storage).allow_expired_cert_revocation) return undefined;
+  requireRevocable(context, serial);
   const revocation = recordRevocation(context, certificate);
   if (readCertificate(storage, serial) === undefined) storeCertificate(storage, certificate);
   return revocation;
