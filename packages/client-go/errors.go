@@ -22,6 +22,7 @@ const (
 	ErrOutcomeUnknown   Code = "outcome_unknown"        // The write may have taken effect, or may still do so.
 	ErrOptions          Code = "client_options"         // An option or an argument is invalid, or the client is closed.
 	ErrResponse         Code = "unexpected_response"    // The response lacks what the method needs.
+	ErrSettings         Code = "folder_settings"        // A folder has no secrets, or its keys cannot become settings.
 )
 
 // untrusted is the subcode for a node whose certificate cannot be verified.

@@ -103,6 +103,14 @@ func (kv *KV) GetVersion(ctx context.Context, path string, version uint64) (Secr
 
 // GetMany reads up to 1,000 secrets from the cluster, as they were at one moment. Each of them fails alone.
 func (kv *KV) GetMany(ctx context.Context, paths ...string) ([]Result, error) {
+	results, err := kv.getMany(ctx, paths)
+	for _, result := range results {
+		kv.report(result.Path, result.Secret, result.Err)
+	}
+	return results, err
+}
+
+func (kv *KV) getMany(ctx context.Context, paths []string) ([]Result, error) {
 	if len(paths) == 0 {
 		return nil, nil
 	}
@@ -113,7 +121,6 @@ func (kv *KV) GetMany(ctx context.Context, paths ...string) ([]Result, error) {
 		if result.Secret, result.Err = kv.secretOf(r.Path, r.Secret); r.Error != nil {
 			result.Err = refusal(r.Error.Code, "", r.Error.Message, "").about("read", kv.mount+"/data/"+r.Path)
 		}
-		kv.report(r.Path, result.Secret, result.Err)
 		results = append(results, result)
 	}
 	return results, err

@@ -10,17 +10,33 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
 
-// A report names the version of one secret that the program uses.
+// A report names the version of one secret that the program uses, or a folder of which it uses all secrets.
 type report struct {
 	Path     string    `json:"path"`
 	Version  uint64    `json:"version,omitzero"`
 	Time     time.Time `json:"time,omitzero"`
 	Username string    `json:"username,omitzero"`
 	Digest   string    `json:"digest,omitzero"`
+	Kept     bool      `json:"kept,omitzero"` // The program keeps a value of this version that the secret has lost.
+}
+
+// outweighs reports whether r counts in place of another report of its path: the one that is further behind does.
+func (r report) outweighs(other report) bool {
+	return other.Path == "" || r.Kept && !other.Kept || r.Kept == other.Kept && r.Version < other.Version
+}
+
+type reportBody struct {
+	Host     string   `json:"host"`
+	Instance string   `json:"instance"`
+	Process  string   `json:"process,omitzero"`
+	Secrets  []report `json:"secrets,omitzero"`
+	Folders  []string `json:"folders,omitzero"`
+	Released []string `json:"released,omitzero"`
 }
 
 // A reporter sends reports to sys/consumer-reports. It passes no failure on, because a cluster that takes no reports
@@ -39,13 +55,13 @@ type reporter struct {
 	refused bool          // The cluster takes no reports, so only the next refresh tries again.
 
 	mu   sync.Mutex
-	held map[string]report
-	due  map[string]bool // The paths whose state the cluster may not know.
+	held map[any]map[string]report // By holder and path. The reporter itself holds what calls have returned.
+	due  map[string]bool           // The paths whose state the cluster may not know.
 }
 
 func newReporter(c *Client, host, instance string) *reporter {
 	r := &reporter{c: c, host: host, instance: instance, refresh: 10 * time.Minute}
-	r.wake, r.held, r.due = make(chan struct{}, 1), map[string]report{}, map[string]bool{}
+	r.wake, r.held, r.due = make(chan struct{}, 1), map[any]map[string]report{}, map[string]bool{}
 	r.process, r.slot = claimProcessSlot(host, instance)
 	return r
 }
@@ -85,6 +101,27 @@ func (r *reporter) hold(secret report) { r.set(secret.Path, secret) }
 
 func (r *reporter) release(path string) { r.set(path, report{}) }
 
+// holdAll replaces all that a holder has reported.
+func (r *reporter) holdAll(holder any, reports []report) {
+	if r == nil {
+		return
+	}
+	next := map[string]report{}
+	for _, each := range reports {
+		if each.outweighs(next[each.Path]) {
+			next[each.Path] = each
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for path := range r.held[holder] {
+		r.store(holder, path, next[path])
+	}
+	for path, each := range next {
+		r.store(holder, path, each)
+	}
+}
+
 // close reports that no secret is in use any more.
 func (r *reporter) close() {
 	if r != nil && r.stop != nil {
@@ -101,11 +138,22 @@ func (r *reporter) set(path string, secret report) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.held[path] == secret {
+	r.store(r, path, secret)
+}
+
+// store needs the lock. An empty report releases the path.
+func (r *reporter) store(holder any, path string, secret report) {
+	if r.held[holder][path] == secret {
 		return
 	}
-	if r.held[path], r.due[path] = secret, true; secret == (report{}) {
-		delete(r.held, path)
+	if r.held[holder] == nil {
+		r.held[holder] = map[string]report{}
+	}
+	if r.held[holder][path], r.due[path] = secret, true; secret == (report{}) {
+		delete(r.held[holder], path)
+	}
+	if len(r.held[holder]) == 0 {
+		delete(r.held, holder)
 	}
 	select {
 	case r.wake <- struct{}{}:
@@ -116,8 +164,10 @@ func (r *reporter) set(path string, secret report) {
 func (r *reporter) repeat() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for path := range r.held {
-		r.due[path] = true
+	for _, reports := range r.held {
+		for path := range reports {
+			r.due[path] = true
+		}
 	}
 }
 
@@ -145,13 +195,9 @@ func (r *reporter) run(ctx context.Context) {
 // send returns false if it should be called again after a pause.
 func (r *reporter) send(ctx context.Context) bool {
 	for !r.refused && !r.c.token.get().limited {
-		paths, secrets, released := r.take()
+		paths, body := r.take()
 		if len(paths) == 0 {
 			break
-		}
-		body := map[string]any{"host": r.host, "instance": r.instance, "secrets": secrets, "released": released}
-		if r.process != "" {
-			body["process"] = r.process
 		}
 		response, err := r.c.Write(ctx, "sys/consumer-reports", body)
 		if period, _ := strconv.ParseUint(response.Data.Field("refresh_seconds"), 10, 32); period > 0 {
@@ -172,22 +218,31 @@ func (r *reporter) send(ctx context.Context) bool {
 }
 
 // take removes as many due paths as one call may have.
-func (r *reporter) take() (paths []string, secrets []report, released []string) {
+func (r *reporter) take() (paths []string, body reportBody) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	secrets, released = []report{}, []string{}
+	body = reportBody{Host: r.host, Instance: r.instance, Process: r.process}
 	for path := range r.due {
-		if secret, ok := r.held[path]; ok {
-			secrets = append(secrets, secret)
-		} else {
-			released = append(released, path)
+		var secret report
+		for _, reports := range r.held {
+			if each, ok := reports[path]; ok && each.outweighs(secret) {
+				secret = each
+			}
+		}
+		switch {
+		case secret.Path == "":
+			body.Released = append(body.Released, path)
+		case strings.HasSuffix(path, "/"):
+			body.Folders = append(body.Folders, path)
+		default:
+			body.Secrets = append(body.Secrets, secret)
 		}
 		delete(r.due, path)
 		if paths = append(paths, path); len(paths) == 256 {
 			break
 		}
 	}
-	return paths, secrets, released
+	return paths, body
 }
 
 // digest returns the SHA-256 of a password as a JSON string, spelt as in RFC 8785.

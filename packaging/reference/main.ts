@@ -10,6 +10,7 @@ import { catalogueOf, catalogueSource, tasksIn } from "./catalogue.ts";
 import { DEFAULTS_GUIDE, withOpenSettings } from "./defaults-guide.ts";
 import { libraryPathSources } from "./library-paths.ts";
 import { libraryPatienceSources } from "./library-patience.ts";
+import { libraryVariableSources } from "./library-variables.ts";
 import { OIDC_GUIDE, withRecipes } from "./oidc-guide.ts";
 import { reference } from "./reference.ts";
 import { ROOT } from "./sources.ts";
@@ -17,8 +18,8 @@ import { ROOT } from "./sources.ts";
 const catalogue = await catalogueOf(BACKENDS);
 writeFileSync(join(ROOT, "packages/catalogue/src/gen/catalogue.ts"), catalogueSource("CATALOGUE", catalogue));
 writeFileSync(join(ROOT, "packages/catalogue/src/gen/tasks.ts"), catalogueSource("TASKS", tasksIn(catalogue)));
-for (const [path, text] of [...(await libraryPathSources()), ...(await libraryPatienceSources())]) {
-  writeFileSync(join(ROOT, path), text);
+for (const sources of [await libraryPathSources(), await libraryPatienceSources(), libraryVariableSources()]) {
+  for (const [path, text] of sources) writeFileSync(join(ROOT, path), text);
 }
 writeFileSync(join(ROOT, OIDC_GUIDE), withRecipes(readFileSync(join(ROOT, OIDC_GUIDE), "utf8")));
 writeFileSync(

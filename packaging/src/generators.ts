@@ -22,8 +22,8 @@ export const GENERATORS: readonly Generator[] = [
       "packages/catalogue/src/gen/*.ts",
       "packages/client/src/transport/{repeatable,node-paths}.ts",
       "packages/client/src/gen/declared.ts",
-      "packages/client-go/{paths,declared}.go",
-      "packages/client-python/src/strongroom/{_paths,_declared}.py",
+      "packages/client-go/{paths,declared,code_variables}.go",
+      "packages/client-python/src/strongroom/{_paths,_declared,_code_variables}.py",
     ],
   },
   {

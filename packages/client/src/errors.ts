@@ -130,3 +130,14 @@ export class DiscoveryError extends StrongroomError {
   /** The cause lasts until an address or a certificate is changed. */
   readonly retryable = false;
 }
+
+/**
+ * Thrown if folders cannot be loaded as settings, as when two secrets set one name. Passed to `onError` if that happens
+ * later, or if a name is gone and keeps its last value. The message never has a value.
+ */
+export class SettingsError extends StrongroomError {
+  /** The stable name of the error's cause. */
+  readonly code = "folder_settings";
+  /** The cause lasts until a secret is changed. */
+  readonly retryable = false;
+}

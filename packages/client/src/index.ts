@@ -16,10 +16,12 @@ export {
   PermissionDeniedError,
   ResponseError,
   SealedError,
+  SettingsError,
   UnavailableError,
 } from "./errors.ts";
 export { ExactNumber } from "./exact-number.ts";
 export type { Database } from "./services/database.ts";
+export type { FolderSettings, SettingsOptions, SettingValues } from "./services/folder-settings.ts";
 export type { Kv } from "./services/kv.ts";
 export type { KeepOptions, KeptLease, Leases } from "./services/leases.ts";
 export type { ApiResponse, Logical, RawResponse, RequestOptions } from "./services/logical.ts";

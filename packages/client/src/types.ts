@@ -46,9 +46,10 @@ export interface ConnectOptions {
   /** Caches the results of `kv.get`. Default: no cache. */
   readonly cache?: boolean | Partial<CacheOptions> | undefined;
   /**
-   * Reports the version that the last `kv.get`, `kv.getMany` or `staticCredentials` of each path has returned, so that
-   * `strongroom consumers` lists the application. A read of one version is not reported. `instance` should stay the same
-   * over a restart, and several processes may share it. The default `host` is the host's name. Default: no reports.
+   * Reports the version that the last `kv.get`, `kv.getMany` or `staticCredentials` of each path has returned, and the folders
+   * of `kv.settings`, so that `strongroom consumers` lists the application. A read of one version is not reported.
+   * `instance` should stay the same over a restart, and several processes may share it. The default `host` is the host's
+   * name. Default: no reports.
    */
   readonly consumer?: { readonly host?: string | undefined; readonly instance: string } | undefined;
   /** Receives failures of background work, such as a renewal: each cause once while it lasts. Default: `process.emitWarning`. */

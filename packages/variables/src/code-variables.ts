@@ -45,7 +45,7 @@ const NAMES: Readonly<Record<string, string>> = {
     ANSIBLE_SSH_EXECUTABLE RESTIC_PASSWORD_COMMAND RCLONE_PASSWORD_COMMAND BORG_PASSCOMMAND BORG_RSH`,
 };
 
-const PATTERNS = Object.values(NAMES).flatMap((names) => names.split(/\s+/));
+export const CODE_PATTERNS: readonly string[] = Object.values(NAMES).flatMap((names) => names.split(/\s+/));
 
 /** Windows and its programs find other programs, libraries and their own settings through these. */
 const ON_WINDOWS =
@@ -67,7 +67,7 @@ const ASSIGNED_IN_ZSH: ReadonlySet<string> = new Set(["path", "cdpath", "fpath",
 export function loadsCode(name: string, value: string): boolean {
   return UNLESS_A_WORD.has(name)
     ? !/^[\w.-]*$/.test(value)
-    : PATTERNS.some((pattern) => matches(pattern, name)) || NPM_SETTING.test(name);
+    : CODE_PATTERNS.some((pattern) => matches(pattern, name)) || NPM_SETTING.test(name);
 }
 
 /** Works like `loadsCode`, for an assignment that a shell evaluates. */

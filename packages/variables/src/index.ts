@@ -1,8 +1,9 @@
 /** Environment variables and `.env` files. The console uses this package too, so it needs no module of Node. */
 
-export { loadsCode, loadsCodeInShell, loadsCodeOnWindows } from "./code-variables.ts";
+export { CODE_PATTERNS, loadsCode, loadsCodeInShell, loadsCodeOnWindows } from "./code-variables.ts";
 export { EnvFileError, looksLikeEnvFile, parseEnvFile, preambleOf } from "./env-file.ts";
 export { envLines, powerShellLines, powerShellQuoted, shellLines } from "./env-lines.ts";
+export { findFailures } from "./failing-sources.ts";
 export {
   byRank,
   describeVanished,

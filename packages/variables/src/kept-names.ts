@@ -31,6 +31,8 @@ export interface Layer<Secret extends NamedValues = NamedValues> {
 export interface LayerOptions extends VariableNames {
   /** A later folder replaces the variables of an earlier one. */
   readonly override?: boolean | undefined;
+  /** The end of the error about two secrets that set one variable. */
+  readonly remedy?: string | undefined;
 }
 
 /** A variable as one layer would set it. */
@@ -74,7 +76,7 @@ export function suppliedBy<Secret extends NamedValues>(
   options: LayerOptions = {},
 ): Map<string, Supplied<string, Secret>> {
   const inFolders = layers.flatMap(({ secrets, isFolder }) => (isFolder ? secrets : []));
-  if (options.override !== true) keyVariables(inFolders, options);
+  if (options.override !== true) keyVariables(inFolders, options, options.remedy);
   return new Map(byRank(layers.flatMap((layer, at) => offersOf(layer, { at, of: layers.length }, options))));
 }
 
@@ -94,7 +96,7 @@ export function offersOf<Secret extends NamedValues>(
     );
   const keysOf = (secret: Secret) => (isFolder ? keyVariables([secret], options) : variablesOf(secret.data, options));
   const rankOfDefaults = overrides ? rankOfKeys(place.at) - 1 : place.at - place.of;
-  if (isFolder) keyVariables(secrets, options);
+  if (isFolder) keyVariables(secrets, options, options.remedy);
   return [
     ...offers((secret) => valueVariables([secret], options), rankOfDefaults, false),
     ...offers(keysOf, rankOfKeys(place.at), isFolder && !overrides),

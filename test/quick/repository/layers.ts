@@ -26,7 +26,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ldap: ["runtime", "x509", "network", "logical"],
   secrets: ["runtime", "json", "x509", "network", "storage", "logical", "cloud", "hcl", "ldap", "template"],
   auth: ["runtime", "x509", "network", "storage", "logical", "cloud", "ldap"],
-  client: ["runtime", "json", "os", "network", "proto", "cloud"],
+  client: ["runtime", "json", "variables", "os", "network", "proto", "cloud"],
   delivery: ["runtime", "json", "variables", "os", "network", "catalogue", "client"],
   transfer: ["runtime", "json", "os", "logical", "catalogue", "policy", "client", "x509", "seal", "hcl", "secrets"],
   workflows: ["runtime", "json", "catalogue"],

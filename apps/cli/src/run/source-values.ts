@@ -4,7 +4,8 @@
  * A variable that vanishes from a source keeps its last value, while the others of that source change.
  */
 import type { HeldSecret, Part, PartedReader, Reader, ReportedValues } from "@strongroom/delivery";
-import { asError, present } from "@strongroom/runtime";
+import { present } from "@strongroom/runtime";
+import { findFailures } from "@strongroom/variables";
 import {
   isFolder,
   type Source,
@@ -89,29 +90,6 @@ export async function renewValues(
   const canStart = failures.size === 0 && sources.every(({ single }) => !single || !all.get(single.name)?.isKept);
   const forStart = canStart ? { variables: valuesIn(supply), bySource } : undefined;
   return { variables: valuesIn(all), bySource, forStart, failures };
-}
-
-/**
- * Takes the new values one at a time, and returns the errors of those that do not fit. A value may fit only after another
- * one, as when a variable has moved between two folders, so each round that takes one is followed by another.
- */
-async function findFailures(
-  keys: readonly string[],
-  combine: (kept: ReadonlySet<string>) => Promise<unknown>,
-): Promise<ReadonlyMap<string, Error>> {
-  const kept = new Set(keys);
-  for (;;) {
-    const errors = new Map<string, Error>();
-    const round = [...kept];
-    for (const key of round) {
-      kept.delete(key);
-      await combine(kept).catch((error: unknown) => {
-        kept.add(key);
-        errors.set(key, asError(error));
-      });
-    }
-    if (kept.size === round.length) return errors;
-  }
 }
 
 function keyOf(source: Source): string {

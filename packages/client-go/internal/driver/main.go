@@ -33,6 +33,7 @@ type command struct {
 	Version                                    uint64
 	Env                                        map[string]string
 	Login                                      struct{ Method, Role, Secret, File, Account, Endpoint, RoleFile, WrappedBy, Region, HeaderValue string }
+	Options                                    strongroom.SettingsOptions
 	Cache, Static, Stays                       bool
 	TimeoutMs, OverlapMs                       time.Duration
 }
@@ -45,6 +46,7 @@ type state struct {
 
 	mu     sync.Mutex
 	events []any
+	loaded *loaded
 }
 
 var (
@@ -197,6 +199,19 @@ func (s *state) run(c command) (_ any, err error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return append([]any{}, s.events...), nil
+	case "load":
+		l, err := load(kv, c)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.loaded = l
+		return nil, err
+	case "settings", "unload":
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if c.Op == "unload" {
+			return nil, s.loaded.settings.Close()
+		}
+		return s.loaded.describe(), nil
 	case "lease":
 		credential, err := db.Credential(ctx, c.Role)
 		renewed, renewal := s.client.RenewLease(ctx, credential.Lease.ID, 2*time.Hour)

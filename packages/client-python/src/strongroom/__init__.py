@@ -1,7 +1,7 @@
 """The client library of Strongroom. `Client` blocks, and `strongroom.aio.Client` has the same methods for asyncio."""
 
 from . import auth
-from ._blocking import KV, Client, Database, Leases, Rotating, TransitKey
+from ._blocking import KV, Client, Database, FolderSettings, Leases, Rotating, TransitKey
 from ._errors import (
     CheckAndSetError,
     ForkError,
@@ -12,6 +12,7 @@ from ._errors import (
     PermissionDeniedError,
     ResponseError,
     SealedError,
+    SettingsError,
     StrongroomError,
     UnavailableError,
 )
@@ -29,6 +30,7 @@ __all__ = [
     "Data",
     "Database",
     "Event",
+    "FolderSettings",
     "ForkError",
     "Lease",
     "Leases",
@@ -44,6 +46,7 @@ __all__ = [
     "Rotating",
     "SealedError",
     "Secret",
+    "SettingsError",
     "StrongroomError",
     "TransitKey",
     "UnavailableError",

@@ -14,7 +14,7 @@ from . import _green, aio
 from ._errors import FORKED, ForkError, OptionsError
 from ._node import post
 from ._settings import Options, Settings
-from ._types import Credential, Event, Secret
+from ._types import Credential, Data, Event, Secret
 
 
 class _Call[T]:
@@ -175,6 +175,58 @@ def _events(loop: _Loop, events: AsyncGenerator[Event]) -> Generator[Event]:
         yield loop.run(step())
 
 
+class FolderSettings(_Blocking[aio.FolderSettings]):
+    """The keys of some folders as settings that the client keeps current, also in a forked process."""
+
+    def __init__(self, kv: _Blocking[aio.KV], loaded: aio.FolderSettings) -> None:
+        self._kv, self._closed = kv, False
+        #: Both are by process, like those of the client.
+        self._locks: dict[int, threading.Lock] = {}
+        self._followed = {os.getpid(): loaded}
+        super().__init__(self._follow)
+
+    def __repr__(self) -> str:
+        return repr(self._bound[1])
+
+    @property
+    def current(self) -> Data:
+        """The newest values, as strings. Take it once for values that belong together."""
+        return self._here()[1].current
+
+    @property
+    def kept(self) -> builtins.list[str]:
+        """The names whose keys are gone, and which keep their last values. They are sorted."""
+        return self._here()[1].kept
+
+    next = _blocking(aio.FolderSettings.next)
+
+    def close(self) -> None:
+        """Stops following the folders, and withdraws the consumer's reports of them."""
+        self._closed = True
+        loop, inner = self._bound
+        if loop.is_running:
+            loop.run(inner.close())
+
+    def _follow(self) -> tuple[_Loop, aio.FolderSettings]:
+        if self._closed:
+            raise ForkError("these settings are closed")
+        loop, kv = self._kv._here()
+        with self._locks.setdefault(pid := os.getpid(), threading.Lock()):
+            if pid not in self._followed:
+                self._followed[pid] = loop.run(kv._inherit(self._bound[1]))
+            return loop, self._followed[pid]
+
+
+def _loading[**P](
+    method: Callable[Concatenate[aio.KV, P], Coroutine[Any, Any, aio.FolderSettings]],
+) -> Callable[Concatenate[_Blocking[aio.KV], P], FolderSettings]:
+    def call(self: _Blocking[aio.KV], /, *args: P.args, **kwargs: P.kwargs) -> FolderSettings:
+        return FolderSettings(self, _blocking(method)(self, *args, **kwargs))
+
+    functools.update_wrapper(call, method)
+    return call
+
+
 class KV(_Blocking[aio.KV]):
     """A mount of the KV engine, version 2."""
 
@@ -193,6 +245,7 @@ class KV(_Blocking[aio.KV]):
     list = _blocking(aio.KV.list)
     metadata = _blocking(aio.KV.metadata)
     watch = _wrapping(aio.KV.watch, _events)
+    settings = _loading(aio.KV.settings)
 
 
 class TransitKey(_Blocking[aio.TransitKey]):

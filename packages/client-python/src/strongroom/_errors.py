@@ -100,6 +100,12 @@ class ResponseError(StrongroomError):
     code = "unexpected_response"
 
 
+class SettingsError(StrongroomError):
+    """A folder has no secrets, or its keys cannot become settings. The message never has a value."""
+
+    code = "folder_settings"
+
+
 class OptionsError(StrongroomError, ValueError):
     """An option or an argument is invalid, or the client is closed."""
 

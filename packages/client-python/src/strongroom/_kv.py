@@ -5,9 +5,13 @@ import contextlib
 from collections.abc import AsyncGenerator, Iterable, Iterator, Mapping
 
 from ._cache import SecretCache
-from ._errors import NotFoundError, OptionsError, StrongroomError, missing, refusal
-from ._reporter import Reporter
+from ._errors import NotFoundError, OptionsError, StrongroomError, missing, refusal, without_frames
+from ._folder_reader import FolderReader
+from ._folder_settings import FolderSettings
+from ._reporter import Reporter, version_report
 from ._session import Session, idempotency_key
+from ._setting_names import Naming
+from ._settings_state import SettingsRules
 from ._types import Body, Event, Metadata, Secret, Version, encode
 from ._watch import watch
 from .v1 import kv_pb2, watch_pb2
@@ -41,6 +45,13 @@ class KV:
         """Reads up to 1,000 secrets from the cluster, as they were at one moment. Each of them fails alone."""
         if isinstance(paths, str):
             raise OptionsError("get_many takes a list of paths, not one path")
+        results = await self._read_many(paths)
+        for path, result in results.items():
+            if isinstance(result, Secret | NotFoundError):
+                self._report(path, result if isinstance(result, Secret) else None)
+        return results
+
+    async def _read_many(self, paths: Iterable[str]) -> dict[str, Secret | StrongroomError]:
         request = kv_pb2.GetManyRequest(mount=self._mount, paths=paths)
         results: dict[str, Secret | StrongroomError] = {}
         if request.paths:
@@ -49,7 +60,7 @@ class KV:
                     error = refusal(each.error.code, each.error.message)
                     results[each.path] = error._about("read", f"{self._mount}/data/{each.path}")
                 else:
-                    self._report(each.path, secret := _secret(each.secret))
+                    secret = _secret(each.secret)
                     results[each.path] = missing(self._mount, each.path) if secret is None else secret
         return results
 
@@ -103,6 +114,37 @@ class KV:
         events = watch(self._session, request)
         return self._reporting(events) if values else events
 
+    async def settings(
+        self, *folders: str, prefix: str = "", upper: bool = False, override: bool = False, apply_removals: bool = False
+    ) -> FolderSettings:
+        """Loads the keys of all secrets in some folders, named as by `strongroom run`, and keeps them current.
+
+        `prefix` comes before each name, and `upper` converts the names to upper case. With `override`, a later folder
+        replaces the settings of an earlier one. A setting whose key is removed keeps its last value, unless
+        `apply_removals` is set.
+
+        Raises `SettingsError` if a folder has no secrets, or if its keys cannot become settings. Later failures are
+        logged, and leave the last values.
+        """
+        if not folders or not all(isinstance(folder, str) for folder in folders):
+            raise OptionsError("settings need at least one folder, each as an argument of its own")
+        names = tuple(f"{folder.strip('/')}/".lstrip("/") for folder in folders)
+        rules, reader = SettingsRules(names, Naming(prefix, upper, override), apply_removals), self._folder_reader()
+        try:
+            state = rules.first(self._mount, await reader.read(names))
+        except StrongroomError as error:
+            without_frames(error)
+            raise
+        return FolderSettings(self._session, self._reporter, reader, rules, state)._start()
+
+    async def _inherit(self, other: FolderSettings) -> FolderSettings:
+        """Continues the settings of a parent process, with the names that it has kept."""
+        settings = FolderSettings(self._session, self._reporter, self._folder_reader(), other._rules, other._state)
+        return await settings._resume()
+
+    def _folder_reader(self) -> FolderReader:
+        return FolderReader(self._mount, self.list, self._read_many)
+
     async def _reporting(self, events: AsyncGenerator[Event]) -> AsyncGenerator[Event]:
         async with contextlib.aclosing(events):
             async for event in events:
@@ -121,11 +163,7 @@ class KV:
     def _report(self, path: str, secret: Secret | None) -> None:
         if self._session.settings.consumer is None:
             return
-        if secret is None:
-            self._reporter.hold(f"{self._mount}/data/{path}", None)
-        else:
-            time = secret.version.created.isoformat(timespec="milliseconds")
-            self._reporter.hold(f"{self._mount}/data/{path}", {"version": secret.version.number, "time": time})
+        self._reporter.hold(f"{self._mount}/data/{path}", None if secret is None else version_report(secret.version))
 
     @contextlib.contextmanager
     def _writing(self, paths: Iterable[str]) -> Iterator[None]:

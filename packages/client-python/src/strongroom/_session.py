@@ -92,9 +92,12 @@ class Session:
         self._pid: int | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
 
-    def check_usable(self) -> None:
+    def check_process(self) -> None:
         if self._pid not in (None, os.getpid()):
             raise ForkError(FORKED)
+
+    def check_usable(self) -> None:
+        self.check_process()
         if self.closed:
             raise OptionsError("the client is closed")
 

@@ -4,7 +4,7 @@ import { valueDigest } from "@strongroom/json/digest";
 import { LogicalService, Operation } from "@strongroom/proto";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import type { ProcessSlot } from "../session/process-slot.ts";
-import { Reporter } from "../session/reporter.ts";
+import { type HeldSecret, Reporter } from "../session/reporter.ts";
 import type { Session } from "../session/session.ts";
 import { onAbort } from "../transport/signals.ts";
 import type { ConsumerName, DatabaseCredentials, JsonObject, Secret, WatchEvent } from "../types.ts";
@@ -12,6 +12,8 @@ import type { ConsumerName, DatabaseCredentials, JsonObject, Secret, WatchEvent 
 /** Each read replaces what is reported for its path. */
 export class Consumer {
   readonly #reporter: Reporter;
+  /** The paths that each holder of several has reported. */
+  readonly #paths = new WeakMap<object, readonly string[]>();
 
   constructor(session: Session, name: ConsumerName, { process, release }: ProcessSlot) {
     onAbort(session.context.closed, release);
@@ -51,6 +53,15 @@ export class Consumer {
     const path = `${mount.replace(/\/$/, "")}/static-creds/${role}`;
     const held = data && { path, username: data.username, digest: valueDigest(data.password || data.privateKey) };
     this.#reporter.hold(holder, path, held);
+  }
+
+  /** Replaces all that `holder` has reported. Of several reports of one path, the last one counts. */
+  usesAll(holder: object, reports: readonly HeldSecret[]): void {
+    const held = new Map(reports.map((report) => [report.path, report]));
+    for (const path of new Set([...(this.#paths.get(holder) ?? []), ...held.keys()])) {
+      this.#reporter.hold(holder, path, held.get(path));
+    }
+    this.#paths.set(holder, [...held.keys()]);
   }
 
   withdraw(): Promise<void> {

@@ -21,6 +21,7 @@ import type {
 import { jsonBytes, optionalNumber, wholeNumber } from "./arguments.ts";
 import type { Consumer } from "./consumer.ts";
 import { metadataFrom, resultFrom, secretFrom, versionFrom } from "./convert.ts";
+import { FolderSettings, type SettingsOptions } from "./folder-settings.ts";
 import { SecretCache } from "./secret-cache.ts";
 import { watchSecrets } from "./watch.ts";
 
@@ -191,6 +192,34 @@ export class Kv {
    */
   watch<Data = JsonObject>(path = "", options: WatchOptions = {}): AsyncGenerator<WatchEvent<Data>, void> {
     return watchSecrets<Data>(this.#session, { ...options, mount: this.#mount, path, consumer: this.#consumer });
+  }
+
+  /**
+   * Loads the keys of all secrets in one or more folders, under the names that `strongroom run` gives them, and keeps them
+   * current. Throws `SettingsError` if a folder has no secrets, or if its keys cannot become settings. Later failures go to
+   * `onError`, and leave the last values.
+   *
+   * ```ts
+   * const settings = await kv.settings(["common/", "billing/"], { override: true });
+   * const { DB_USER, DB_PASSWORD } = settings.current;
+   * ```
+   */
+  settings(folders: string | readonly string[], options: SettingsOptions = {}): Promise<FolderSettings> {
+    const [session, mount] = [this.#session, this.#mount];
+    // The settings report what they use, which is not all that they read.
+    const unreported = new Kv(session, mount, undefined);
+    return FolderSettings.load(
+      {
+        mount,
+        context: session.context,
+        consumer: this.#consumer,
+        list: (folder, limits) => unreported.list(folder, limits),
+        getMany: (paths, limits) => unreported.getMany(paths, limits),
+        watch: (path, signal) => watchSecrets(session, { mount, path, signal, inBackground: true }),
+      },
+      [folders].flat(),
+      options,
+    );
   }
 
   async #read(path: string, options: GetOptions): Promise<Secret | undefined> {

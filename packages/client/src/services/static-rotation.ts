@@ -1,9 +1,10 @@
 /** Follows the rotations of a static role: with a watch, and by a read at about each scheduled one. */
-import { asError, present, sleep } from "@strongroom/runtime";
+import { present, sleep } from "@strongroom/runtime";
 import { type Context, waitFor } from "../session/context.ts";
 import { type Grant, Keeper } from "../session/keeper.ts";
 import { linkedController } from "../transport/signals.ts";
 import type { CallOptions, DatabaseCredentials, WatchEvent } from "../types.ts";
+import { followWatch } from "./follow-watch.ts";
 import type { RotatingOptions, Rotation } from "./rotating.ts";
 
 interface StaticRole extends Pick<RotatingOptions, "onRotate"> {
@@ -15,8 +16,6 @@ interface StaticRole extends Pick<RotatingOptions, "onRotate"> {
 }
 
 const READ_SECONDS = { min: 5, max: 300 };
-/** The pause after the server refused the watch. */
-const REWATCH_MS = 30_000;
 
 export class StaticRotation implements Rotation {
   readonly #context: Context;
@@ -73,28 +72,13 @@ export class StaticRotation implements Rotation {
     };
     if (previous === undefined) {
       use();
-      void this.#watch(signal);
+      void followWatch(this.#context, signal, {
+        open: () => this.#role.watch(signal),
+        onChange: () => this.#readAgain(),
+      });
     } else {
       void sleep(this.#context.backgroundTimers, this.#role.overlapMs, signal).then(use);
     }
-  }
-
-  async #watch(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      try {
-        // A rotation may lie between the last read and the start of the watch.
-        let isFirst = true;
-        for await (const { type } of this.#role.watch(signal)) {
-          if (isFirst || type !== "bookmark") this.#readAgain();
-          isFirst = false;
-          this.#context.recovered?.(this);
-        }
-      } catch (error) {
-        if (!signal.aborted) this.#context.report(asError(error), this);
-      }
-      await sleep(this.#context.backgroundTimers, REWATCH_MS, signal);
-    }
-    this.#context.recovered?.(this);
   }
 
   #readAgain(): void {

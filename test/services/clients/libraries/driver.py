@@ -158,6 +158,26 @@ class Operations:
     async def events(self):
         return self.seen
 
+    async def load(self, paths, options=None):
+        async def collect(settings, seen):
+            with contextlib.suppress(strongroom.OptionsError):
+                while True:
+                    seen.append(await call(settings.next, seen[-1]))
+
+        options = {name.replace("applyRemovals", "apply_removals"): value for name, value in (options or {}).items()}
+        self.loaded = await call(self.kv.settings, *paths, **options)
+        self.states = [self.loaded.current]
+        self.collecting = asyncio.create_task(collect(self.loaded, self.states))
+
+    async def settings(self):
+        current, seen = self.loaded.current, [dict(each) for each in self.states]
+        printed = f"{self.loaded} {vars(self.loaded)} {current} {current.items()}"
+        return {"values": dict(current), "kept": self.loaded.kept, "seen": seen, "printed": printed}
+
+    async def unload(self):
+        await call(self.loaded.close)
+        await self.collecting
+
     async def lease(self, role):
         credential, leases = await call(self.db.credential, role), self.client.leases
         renewed = await call(leases.renew, credential.lease.id, 7200)

@@ -38,6 +38,22 @@ export interface Event {
   readonly json: string;
 }
 
+export interface SettingsOptions {
+  readonly prefix?: string;
+  readonly upper?: boolean;
+  readonly override?: boolean;
+  readonly applyRemovals?: boolean;
+}
+
+export interface Loaded {
+  readonly values: Readonly<Record<string, string>>;
+  readonly kept: readonly string[];
+  /** The first values, and all of which the library has notified its program. */
+  readonly seen: readonly Readonly<Record<string, string>>[];
+  /** The settings and their values, printed in all usual ways. */
+  readonly printed: string;
+}
+
 interface At {
   readonly path: string;
 }
@@ -77,6 +93,11 @@ export interface Client {
   /** Starts a watch with values, whose events `events` returns. */
   watch(at: At): Promise<unknown>;
   events(): Promise<Event[]>;
+
+  /** Loads the settings that `settings` returns, and `unload` closes. */
+  load(of: { paths: readonly string[]; options?: SettingsOptions | undefined }): Promise<unknown>;
+  settings(): Promise<Loaded>;
+  unload(): Promise<unknown>;
 
   /** Creates a user, renews its lease for two hours, looks it up, and revokes it. */
   lease(of: { role: string }): Promise<{ username: string; renewed: number; found: number }>;

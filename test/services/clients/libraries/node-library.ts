@@ -1,7 +1,14 @@
 /** The driver of the library for Node, which runs in the test's process. */
 import { strictEqual } from "node:assert";
 import { format, inspect } from "node:util";
-import { auth, type LoginMethod, type Rotating, StrongroomClient } from "@strongroom/client";
+import {
+  auth,
+  type FolderSettings,
+  type LoginMethod,
+  type Rotating,
+  type SettingValues,
+  StrongroomClient,
+} from "@strongroom/client";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
 import pg from "pg";
 import { WITHOUT_METADATA_SERVERS } from "../../../programs/metadata-servers.ts";
@@ -61,6 +68,7 @@ function callsOf(client: StrongroomClient): Client {
   const events: Event[] = [];
   let kept: Rotating | undefined;
   let pool: pg.Pool | undefined;
+  let loaded: { settings: FolderSettings; seen: SettingValues[] } | undefined;
   let checksOut = false;
   const rotating = () => present(kept, "the scenario keeps a credential");
   const collect = async (path: string): Promise<void> => {
@@ -115,6 +123,16 @@ function callsOf(client: StrongroomClient): Client {
       collect(path).catch((error: { code: string }) => events.push({ type: error.code, version: 0, json: "" }));
     },
     events: async () => [...events],
+    async load({ paths, options }) {
+      const seen: SettingValues[] = [];
+      loaded = { seen, settings: await kv.settings(paths, { ...options, onChange: (next) => seen.push(next) }) };
+    },
+    async settings() {
+      const { settings, seen } = present(loaded, "the scenario has settings");
+      const { current } = settings;
+      return { values: current, kept: settings.kept, seen: [...seen], printed: format("%o %O", settings, current) };
+    },
+    unload: async () => loaded?.settings.close(),
     async lease({ role }) {
       const { data, lease } = await client.database().credentials(role);
       const renewed = await leases.renew(lease.id, { incrementSeconds: 7200 });

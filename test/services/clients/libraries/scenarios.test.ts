@@ -21,6 +21,7 @@ import { loginScenarios } from "./login-scenarios.ts";
 import { endOneSecretId, mendingScenarios } from "./mending-scenarios.ts";
 import { methodScenarios } from "./method-scenarios.ts";
 import { rotatingScenarios } from "./rotating-scenarios.ts";
+import { settingsScenarios } from "./settings-scenarios.ts";
 import { changes, codeOf, SELF, startWatch, times, upTo } from "./steps.ts";
 import { GO_LIBRARY, go } from "./toolchains.ts";
 import { checkAtTheEnd, IS_FULL, POLICY, together, World } from "./world.ts";
@@ -229,6 +230,7 @@ describe("a cache", () => {
     }));
 });
 
+describe("settings", () => settingsScenarios(world));
 describe("a rotating credential", () => rotatingScenarios(world));
 
 describe("faults", () => {
@@ -309,6 +311,16 @@ describe("the libraries and the previous release", { timeout: SERVICE_START_MS }
       const login = { method: "approle", role: "app", secret } as const;
       const client = await world.connect(library, { env, login, consumer: library.name });
       await roundTrip(client, `app/${library.name}`);
+      const folder = `app/settings-${library.name}`;
+      await client.put({ path: `${folder}/env`, json: '{"A":1,"B":1}' });
+      await client.load({ paths: [folder] });
+      await client.put({ path: `${folder}/env`, json: '{"A":2}' });
+      await expect.poll(() => client.settings()).toMatchObject({ values: { A: "2", B: "1" }, kept: ["B"] });
+      const consumers = async () =>
+        (await old.request(0, { method: "GET", path: `sys/consumers/secret/${folder}/env` })).json;
+      await expect.poll(consumers).toMatchObject({ data: { consumers: [{ state: "outdated" }] } });
+      await client.unload();
+      await expect.poll(consumers).toMatchObject({ data: { consumers: [{ state: "stopped" }] } });
       const { accessor } = await client.read(SELF);
       expect(await codeOf(client.get({ path: "x" }))).toBe("permission_denied");
       expect(await client.read(SELF)).toMatchObject({ accessor });
