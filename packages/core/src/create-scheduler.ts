@@ -128,7 +128,7 @@ function mountOwner(services: SchedulerServices, namespace: Namespace, mount: Mo
     scope: mount.scope,
     kinds: (mount.backend.jobs ?? []).map((kind) => inCore(services, namespace, mount, kind)),
     view: (tx) => services.mounts.storage(tx, mount),
-    isRehearsed: (tx) => isRehearsed(findRehearsal(services.identities.rows, tx), namespace, mount.entry.path),
+    isRehearsed: (tx) => isRehearsed(findRehearsal(services.identities.rows, tx), namespace),
   };
 }
 

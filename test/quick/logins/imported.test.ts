@@ -67,7 +67,7 @@ describe("a moved secret ID", () => {
     expect([await logIn("a"), await logIn("a"), await logIn("a")]).toEqual(["ok", "ok", INVALID]);
   });
 
-  it("ends with the old server's, and stays destroyed if that was done here outside a rehearsal", async () => {
+  it("ends with the old server's, and stays destroyed if that was done here", async () => {
     const items = ["a", "b", "c", "d", "e"].map((name) => secretId(name));
     await move.write(`${ROLE}/secret-id/destroy`, { secret_id: "d" });
     await move.bring("secret-ids", items);
@@ -80,15 +80,14 @@ describe("a moved secret ID", () => {
     expect(codes).toEqual([INVALID, INVALID, "ok", INVALID, INVALID]);
   });
 
-  it("comes again into a role that was deleted and made again here", async () => {
+  it("does not join a role that was deleted and made again here", async () => {
     const items = [secretId("a")];
     await move.bring("secret-ids", items);
     await move.world.call("delete", ROLE);
     expect((await move.put("secret-ids", [secretId("b")])).refused["b"]).toContain("app");
     await move.write(ROLE, { role_id: "app" });
+    expect((await move.put("secret-ids", items)).ended).toEqual(["a"]);
     expect(await logIn("a")).toBe(INVALID);
-    await move.bring("secret-ids", items);
-    expect(await logIn("a")).toBe("ok");
   });
 });
 
@@ -111,7 +110,7 @@ describe("the token of a moved login", () => {
     await move.write(`sys/offboard/${ROLE}`);
     expect([await tokenWorks(move.world, oldId("a")), await tokenWorks(move.world, oldId("d"))]).toEqual([false, true]);
     await move.world.call("delete", "sys/auth/approle");
-    expect(await move.ledger("tokens")).toEqual({ a: "", b: "", c: "", d: "" });
+    expect(await move.ledger("tokens")).toEqual({ a: null, b: null, c: null, d: null });
   });
 
   it("of Azure is renewed while its role has its policies, as Vault does", async () => {

@@ -147,7 +147,11 @@ describe("the rehearsal of a move", () => {
       await appLogin(),
     ];
     await to.write("auth/own/users/lee", { password: "pw" });
+    await to.write("auth/token/revoke-self", {}, { token: oldId("worker") });
+    await to.write(`${ROLE}/secret-id/destroy`, { secret_id: "moved" });
     expect(await imported()).toMatchObject({ code: 0, notes: expect.arrayContaining([has("This cluster is in use")]) });
-    expect(await Promise.all(tokens.map(({ token }) => works(token)))).toEqual([true, true, false]);
+    expect(await Promise.all(tokens.map(({ token }) => works(token)))).toEqual([true, true, true]);
+    expect(await works(oldId("worker"))).toBe(false);
+    await expect(appLogin()).rejects.toThrow("invalid");
   });
 });

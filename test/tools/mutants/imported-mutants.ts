@@ -10,6 +10,7 @@ const LEASES = "packages/system/src/import/imported-leases.test.ts";
 export const MOVED_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: `${CORE}/import/ledger.ts`, test: TOKENS }, [
     ["moved-older-snapshot", "an older snapshot is accepted", "snapshotIndex < newest", "false"],
+    ["moved-forgotten-end", "a token that was revoked in a merge comes again", "if (!staysEnded) "],
   ]),
   ...mutantsOf({ file: `${CORE}/pipeline/administrator-guard.ts`, test: "test/quick/logins/administrators.test.ts" }, [
     [
@@ -34,7 +35,7 @@ export const MOVED_MUTANTS: readonly Mutant[] = [
     ["moved-offboarded", "a later token of an offboarded client comes", "{ ...entry, creationTimeMs: 0 }", "entry"],
   ]),
   ...mutantsOf({ file: `${CORE}/import/rehearsal-tokens.ts`, test: REHEARSAL }, [
-    ["rehearsal-kept-tokens", "a token of the rehearsal stays", "rehearsal.mounts === undefined", "false"],
+    ["rehearsal-kept-tokens", "a token of the rehearsal stays", "token.creationTimeMs > rehearsal.sinceMs", "false"],
     ["rehearsal-kept-child", "an administrator's test token stays", " && token.noIdentityPolicies !== true"],
   ]),
   ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: TOKENS }, [

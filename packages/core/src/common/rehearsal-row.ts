@@ -1,4 +1,4 @@
-/** The rehearsal of an open move: the part of this cluster in which nothing may outlast the next import (ADR 148). */
+/** The rehearsal of an open move: the part of this cluster in which nothing may outlast the next import. A merge has none (ADR 148). */
 import type { BarrierView } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
@@ -11,8 +11,6 @@ export interface Rehearsal {
   readonly namespace: string;
   /** The log time at which the move was opened. */
   readonly sinceMs: number;
-  /** Set in a merge, where only these mounts are rehearsed. Their paths begin in the root namespace. */
-  readonly mounts?: readonly string[] | undefined;
   /** The IDs of the entities of this cluster's administrators. */
   readonly administrators: readonly string[];
   /** The accessor of the token of the last import, or the ID of its record if it is a batch token. */
@@ -47,10 +45,8 @@ export function writeRehearsal(views: Views, tx: Transaction, rehearsal: Rehears
   else if (view.exists(PATH)) view.delete(PATH);
 }
 
-/** True if the mount at `path` of a namespace is part of the rehearsal. */
-export function isRehearsed(rehearsal: Rehearsal | undefined, namespace: Namespace, path: string): boolean {
-  if (rehearsal === undefined || !namespace.path.startsWith(rehearsal.namespace)) return false;
-  return rehearsal.mounts?.includes(namespace.path + path) ?? true;
+export function isRehearsed(rehearsal: Rehearsal | undefined, namespace: Namespace): boolean {
+  return rehearsal !== undefined && namespace.path.startsWith(rehearsal.namespace);
 }
 
 /** Keeps the imports of an open move from bringing back the access of an offboarded client. */

@@ -27,12 +27,16 @@ interface ValuePlace {
 const VALUE_BYTES_MAX = 1_000_000;
 
 export const CUBBYHOLES: ImportedKind<OldValue, ValuePlace> = {
+  endsWithNamespace: true,
   presence(scope, { hash, path, digest }) {
     const value = viewOf(scope, fromHex(hash)).get(path);
-    return value !== undefined && digestOf(value) === digest ? "here" : "absent";
+    if (value === undefined) return "absent";
+    return digestOf(value) === digest ? "here" : "changed";
   },
+  hasEnded: (scope, { hash, path }) => !viewOf(scope, fromHex(hash)).exists(path),
   put(scope, { token, path, value }) {
     const owner = scope.token(token);
+    if (owner === undefined) return undefined;
     if (ownerId(owner.entry) !== namespaceOf(scope.tx).id) throw refused("its token belongs to another namespace");
     if (value.length > VALUE_BYTES_MAX) throw refused(`it has more than ${VALUE_BYTES_MAX} bytes`);
     viewOf(scope, owner.hash).put(path, value);

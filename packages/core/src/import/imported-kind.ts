@@ -37,8 +37,10 @@ export interface ImportScope {
   /** The ID of the move. */
   readonly move: string;
   readonly nowMs: number;
-  /** Finds a token by its name in the ledger. Throws `LogicalError` if it is not here. */
-  token(name: string): ImportedToken;
+  /** True if the source wins over what happens here. In a merge, what has ended or was renewed here stays so. */
+  readonly isRehearsal: boolean;
+  /** Finds a token by its name in the ledger. Returns undefined if it stays ended. Throws `LogicalError` if it is not here. */
+  token(name: string): ImportedToken | undefined;
 }
 
 export interface ImportedToken {
@@ -53,9 +55,13 @@ export type Presence = "here" | "changed" | "absent";
 export interface ImportedKind<Item, Place> {
   /** It stays when the move is abandoned. */
   readonly outlastsImport?: true;
+  /** It is deleted with its namespace. */
+  readonly endsWithNamespace?: true;
   presence(scope: ImportScope, place: Place): Presence;
+  /** True if it was revoked, destroyed or deleted here. A kind without it can always come again. */
+  hasEnded?(scope: ImportScope, place: Place): boolean;
   /**
-   * Writes the thing, or updates the one at `earlier`. Returns undefined if its client was offboarded here. Throws
+   * Writes the thing, or updates the one at `earlier`. Returns undefined if it must count as ended here. Throws
    * `LogicalError` before any write.
    */
   put(scope: ImportScope, item: Item, earlier: Place | undefined): Place | undefined;

@@ -27,20 +27,24 @@ export const LEASES: ImportedKind<OldLease, LeaseRef> = {
     if (entry === undefined) return "absent";
     return entry.state === "live" ? "here" : "changed";
   },
+  // A mount that is disabled here revokes none of them, so they are still the old server's.
+  hasEnded: (scope, ref) => enabledMount(scope, ref.mountUuid) !== undefined && LEASES.presence(scope, ref) !== "here",
   put(scope, lease, earlier) {
     const { services, tx } = scope;
-    const { rows } = services.leases;
+    const { rows, manager } = services.leases;
     const { issueTimeMs, lastRenewalMs, expireTimeMs, renewable } = lease;
     const holder = lease.token === "" ? undefined : scope.token(lease.token);
     const terms = { issueTimeMs, lastRenewalMs, expireTimeMs, renewable, tokenHash: holder?.hash };
     const mount = mountOf(scope, lease.id);
     const ref = earlier ?? newRef(scope, mount, lease.id);
+    const entry = () => present(rows.get(tx, ref), "the lease is here");
     if (earlier === undefined) {
       const path = lease.id.slice(0, lease.id.lastIndexOf("/"));
       const internal = internalOf(scope, mount, lease.data, holder);
       addDormantLease(scope, ref, { ...terms, kind: "secret", path, internal });
       rememberSuffix(services.dependencies.barrier, tx, lease.id);
-    } else updateDormantLease(scope, ref, present(rows.get(tx, ref), "the lease is here"), terms);
+    } else updateDormantLease(scope, ref, entry(), terms);
+    if (lease.token !== "" && holder === undefined) manager.queue(tx, { ref, entry: entry() }, { force: false });
     return ref;
   },
   remove(scope, ref) {

@@ -13,12 +13,14 @@ interface SecretIdPlace {
 }
 
 export const SECRET_IDS: ImportedKind<OldSecretId, SecretIdPlace> = {
+  endsWithNamespace: true,
   presence(scope, { mountUuid, handle }) {
     const mount = enabledMount(scope, mountUuid);
     return mount?.backend.importedSecretIds?.exists(scope.services.mounts.storage(scope.tx, mount), handle)
       ? "here"
       : "absent";
   },
+  hasEnded: (scope, place) => SECRET_IDS.presence(scope, place) === "absent",
   put(scope, secretId) {
     const mount = mountOf(scope, secretId.mount);
     const hooks = mount.backend.importedSecretIds;

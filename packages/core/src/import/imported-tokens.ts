@@ -66,6 +66,7 @@ const ID = /^[!#-[\]-~]{1,512}$/;
 const ACCESSOR = /^[\w.-]{1,64}$/;
 
 export const TOKENS: ImportedKind<OldToken, TokenPlace> = {
+  endsWithNamespace: true,
   /** A moved token that expires keeps its rows until the cut-over, because the old server may have renewed it. */
   presence({ services, tx }, { hash, lease, terms }) {
     const entry = services.tokens.store.lookup(tx, fromHex(hash), "write");
@@ -77,12 +78,20 @@ export const TOKENS: ImportedKind<OldToken, TokenPlace> = {
       ? "changed"
       : "here";
   },
+  hasEnded(scope, place) {
+    const { services, tx } = scope;
+    const entry = services.tokens.store.lookup(tx, fromHex(place.hash), "write");
+    if (entry === undefined || entry.isLoggedOut || TOKENS.presence(scope, place) === "absent") return true;
+    return entry.loginMountUuid !== "" && !services.mounts.keepsLogin(tx, entry);
+  },
   put(scope, token, earlier) {
     const { services, tx } = scope;
     const { store } = services.tokens;
     const hash = checkedHash(scope, token, earlier);
     const before = earlier && store.lookup(tx, hash, "write");
     const parent = token.parent === "" ? undefined : scope.token(token.parent);
+    // A token that outlives its parent here was made an orphan here.
+    if (token.parent !== "" && parent === undefined && before?.orphan !== true) return undefined;
     if (before !== undefined && parent !== undefined) requireNoCycle(scope, { hash, entry: before }, parent);
     const issuer = issuerOf(scope, token);
     const lease = token.expireTimeMs === 0 ? undefined : (earlier?.lease ?? leaseOf(scope, issuer, hash));
@@ -186,19 +195,23 @@ interface Relations {
 function entryOf(scope: ImportScope, token: OldToken, { issuer, lease, parent, before }: Relations): TokenEntry {
   const { id: _id, parent: _parent, data: _data, ...copied } = token;
   const { login, mount } = issuer;
+  const kept = scope.isRehearsal ? undefined : before;
+  const isRenewedHere = kept !== undefined && kept.issueTimeMs > token.issueTimeMs;
   return {
     ...PLAIN_TOKEN,
     ...copied,
     ...ownedBy(namespaceOf(scope.tx)),
-    issuedAt: scope.tx.appliedIndex,
+    ...(isRenewedHere && { issueTimeMs: kept.issueTimeMs, expireTimeMs: kept.expireTimeMs }),
+    issuedAt: kept?.issuedAt ?? scope.tx.appliedIndex,
     orphan: parent === undefined,
     parentHash: parent?.hash,
     renewable: token.renewable && (login === undefined || login.internal !== undefined),
     loginMountUuid: login === undefined ? (parent?.entry.loginMountUuid ?? before?.loginMountUuid ?? "") : mount.uuid,
     login:
-      login === undefined
+      kept?.login ??
+      (login === undefined
         ? (parent?.entry.login ?? readmitted(scope, before))
-        : scope.services.tokens.loginEnds.admit(scope.tx, mount.uuid, login.rolePath),
+        : scope.services.tokens.loginEnds.admit(scope.tx, mount.uuid, login.rolePath)),
     leaseHandle: lease === undefined ? "" : mount.path + lease.path,
     // An origin outlasts the parent.
     origin: (parent === undefined && before?.origin) || originOf(scope, token, issuer, parent?.entry),

@@ -9,6 +9,7 @@ import { JsonRow, LogicalError, refused } from "@strongroom/logical";
 import { fromHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { inNamespace, type Namespace, namespaceOf, type Owned, ownedBy } from "../common/namespace.ts";
+import { findRehearsal } from "../common/rehearsal-row.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import type { ImportedToken, ImportScope, ImportServices, Presence } from "./imported-kind.ts";
 import { type ItemOf, type KindName, kindOf } from "./imported-kinds.ts";
@@ -21,7 +22,7 @@ export interface Brought<Item> {
   readonly item: Item;
 }
 
-/** `ended`: its client was offboarded here, or it was destroyed here before the move. */
+/** `ended`: its client was offboarded here, or it has ended here outside of a rehearsal. */
 export type Outcome = "here" | "ended" | { readonly refusal: string };
 
 interface Entry extends Owned, Omit<Brought<unknown>, "item"> {
@@ -46,7 +47,8 @@ export class Ledger {
   readonly #view: BarrierView;
 
   constructor(services: ImportServices, tx: Transaction, { move, nowMs }: Pick<ImportScope, "move" | "nowMs">) {
-    this.#scope = { services, tx, move, nowMs, token: (name) => this.#token(name) };
+    const isRehearsal = findRehearsal(services.identities.rows, tx)?.move === move;
+    this.#scope = { services, tx, move, nowMs, isRehearsal, token: (name) => this.#token(name) };
     this.#view = services.dependencies.barrier.view(tx, SYSTEM_SCOPE);
   }
 
@@ -69,16 +71,23 @@ export class Ledger {
     return this.#view.walk(this.#folderOf(kind), page);
   }
 
-  /** Describes a row of `page`. The digest is "" if the thing must be sent again, or if its namespace is sealed. */
-  describe(kind: KindName, row: WalkedRow): readonly [name: string, digest: string] {
+  /**
+   * Describes a row of `page`. The digest is null if the thing stays ended, and "" if it must be sent again or its namespace
+   * is sealed.
+   */
+  describe(kind: KindName, row: WalkedRow): readonly [name: string, digest: string | null] {
     const entry = ENTRY.decode(row.value());
-    return [entry.name, this.#presence(kind, entry) === "here" ? entry.digest : ""];
+    if (this.#staysEnded(kind, entry)) return [entry.name, null];
+    const presence = this.#presence(kind, entry);
+    const isKept = presence === "here" || (presence === "changed" && !this.#scope.isRehearsal);
+    return [entry.name, isKept ? entry.digest : ""];
   }
 
   /** Brings or updates a thing in the transaction's namespace. */
   put<K extends KindName>(kind: K, { name, digest, item }: Brought<ItemOf<K>>): Outcome {
     const path = this.#pathOf(kind, name);
     const earlier = ENTRY.read(this.#view, path);
+    if (earlier !== undefined && this.#staysEnded(kind, earlier)) return "ended";
     const presence = earlier === undefined ? "absent" : this.#presence(kind, earlier);
     const owner = ownedBy(namespaceOf(this.#scope.tx));
     if (presence !== "absent" && earlier?.namespaceId !== owner.namespaceId) {
@@ -100,8 +109,9 @@ export class Ledger {
     const path = this.#pathOf(kind, name);
     const entry = ENTRY.read(this.#view, path);
     if (entry === undefined) return true;
+    const staysEnded = this.#staysEnded(kind, entry);
     if (!this.#remove(kind, entry)) return false;
-    this.#view.delete(path);
+    if (!staysEnded) this.#view.delete(path);
     return true;
   }
 
@@ -135,6 +145,14 @@ export class Ledger {
     return inNamespace(this.#scope.tx, home, () => kindOf(kind).presence(this.#scope, entry.place));
   }
 
+  #staysEnded(kind: KindName, entry: Entry): boolean {
+    if (this.#scope.isRehearsal) return false;
+    const home = this.#homeOf(entry);
+    if (home === "sealed") return false;
+    if (home === undefined) return kindOf(kind).endsWithNamespace === true;
+    return inNamespace(this.#scope.tx, home, () => kindOf(kind).hasEnded?.(this.#scope, entry.place) === true);
+  }
+
   #homeOf(entry: Entry): Namespace | "sealed" | undefined {
     const { services, tx } = this.#scope;
     const home = services.namespaces.tree(tx, "read").ownerOf(entry);
@@ -142,13 +160,13 @@ export class Ledger {
     return services.namespaceKeys.isOpen(home) ? home : "sealed";
   }
 
-  #token(name: string): ImportedToken {
+  #token(name: string): ImportedToken | undefined {
     const known = ENTRY.read(this.#view, this.#pathOf("tokens", name));
     const hash = known && fromHex((known.place as TokenPlace).hash);
     const entry = hash && this.#scope.services.tokens.store.lookup(this.#scope.tx, hash, "write");
-    if (hash === undefined || entry === undefined || entry.closing)
-      throw refused("the token that it depends on is not here");
-    return { hash, entry };
+    if (hash !== undefined && entry !== undefined && !entry.closing) return { hash, entry };
+    if (known !== undefined && !this.#scope.isRehearsal) return undefined;
+    throw refused("the token that it depends on is not here");
   }
 
   #folderOf(kind: KindName): string {

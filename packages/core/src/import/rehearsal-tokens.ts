@@ -1,4 +1,4 @@
-/** Tells the tokens of a rehearsal from those of administrators, and from those of the other clients of a merged cluster. */
+/** Tells the tokens of a rehearsal from those of administrators. */
 import { ROOT_POLICY } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { inNamespace } from "../common/namespace.ts";
@@ -7,7 +7,7 @@ import type { TokenEntry } from "../token/token-entry.ts";
 import type { ImportServices } from "./imported-kind.ts";
 
 export interface RehearsalScope {
-  readonly services: Pick<ImportServices, "mounts" | "namespaces" | "tokens">;
+  readonly services: Pick<ImportServices, "namespaces" | "tokens">;
   readonly tx: Transaction;
   readonly rehearsal: Rehearsal;
 }
@@ -29,12 +29,9 @@ export function isAdministrator(scope: RehearsalScope, token: TokenEntry): boole
 export function takesPart(scope: RehearsalScope, token: TokenEntry): boolean {
   const { services, tx, rehearsal } = scope;
   const home = services.namespaces.tree(tx, "read").ownerOf(token);
-  if (home === undefined || !home.path.startsWith(rehearsal.namespace) || isAdministrator(scope, token)) return false;
+  if (home === undefined || !isRehearsed(rehearsal, home) || isAdministrator(scope, token)) return false;
   if (token.move !== undefined) return token.move === rehearsal.move;
-  if (token.type === "service" && token.creationTimeMs <= rehearsal.sinceMs) return false;
-  if (rehearsal.mounts === undefined) return true;
-  const method = services.mounts.all(tx, "read").enabled(token.loginMountUuid);
-  return (method !== undefined && isRehearsed(rehearsal, home, method.entry.path)) || comesFromSource(scope, token);
+  return token.type !== "service" || token.creationTimeMs > rehearsal.sinceMs;
 }
 
 /** True if the move has brought the token or one of its creators. */

@@ -6,7 +6,7 @@ import { type EffectClass, effectOf, LogicalError } from "@strongroom/logical";
 import { GapRows } from "../common/gap-rows.ts";
 import { inNamespace, namespaceOf } from "../common/namespace.ts";
 import { findRehearsal, isRehearsed, REHEARSAL_GAP } from "../common/rehearsal-row.ts";
-import { isAdministrator, takesPart } from "../import/rehearsal-tokens.ts";
+import { isAdministrator } from "../import/rehearsal-tokens.ts";
 import type { Admitted } from "./admit.ts";
 import type { Attempt } from "./request-state.ts";
 
@@ -24,7 +24,7 @@ export function watchRehearsal(
   if (rehearsal === undefined || route === undefined || target.path.startsWith("sys/move")) return "done";
   const [scope, namespace, token] = [{ services, tx, rehearsal }, namespaceOf(tx), bearer?.entry];
   if (token !== undefined && isAdministrator(scope, token)) return "done";
-  if (!isRehearsed(rehearsal, namespace, target.mount.path) && !(token && takesPart(scope, token))) return "done";
+  if (!isRehearsed(rehearsal, namespace)) return "done";
   if (nowMs < rehearsal.closingUntilMs)
     throw new LogicalError("overloaded", "the cut-over runs: try again in a moment", { fromState: true });
   const changes = ENDS_OWN_TOKEN.test(target.path)

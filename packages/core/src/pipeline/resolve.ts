@@ -116,7 +116,7 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     runsInApproval: state.runsInApproval,
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
     clusterVersion: () => clusterVersionOf(tx),
-    isRehearsal: () => isRehearsed(findRehearsal(services.identities.rows, tx), state.namespace, target.mount.path),
+    isRehearsal: () => isRehearsed(findRehearsal(services.identities.rows, tx), state.namespace),
     importState: (id) =>
       id === undefined ? importHere(services.namespaceKeys, tx)?.state : stateOfImport(services.namespaceKeys, tx, id),
   };

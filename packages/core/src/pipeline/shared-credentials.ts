@@ -18,7 +18,7 @@ export function protectSharedCredentials(
   if (response.lease !== undefined || effect?.isLocal || HARMLESS.includes(effect?.class)) return;
   if (isTestCopy(tx))
     throw refused("this is a test copy, and the request would replace a credential that its original uses");
-  if (isRehearsed(findRehearsal(services.identities.rows, tx), state.namespace, target.mount.path)) {
+  if (isRehearsed(findRehearsal(services.identities.rows, tx), state.namespace)) {
     throw refused(
       "a move is open, and the request would change a credential that the old server uses: repeat it after `strongroom cut-over`",
     );

@@ -1,5 +1,5 @@
 /** Ends what was issued in the rehearsal of a move: tokens, leases, secret IDs and certificates. It can be repeated. */
-import { enterNamespace, isRehearsed, type Namespace, type Rehearsal } from "@strongroom/core/common";
+import { enterNamespace, type Namespace, type Rehearsal } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { nameOfToken, takesPart } from "@strongroom/core/import";
 import type { Mount } from "@strongroom/core/mounts";
@@ -44,7 +44,7 @@ export async function rehearsedMounts(run: Discarding): Promise<readonly Rehears
   const { mounts } = run.services;
   return await collect<RehearsedMount>(run, async (tx, namespace) =>
     [...mounts.table(tx, "read").byUuid.values()]
-      .filter(({ entry }) => isRehearsed(run.rehearsal, namespace, entry.path) && mounts.isEnabled(tx, entry.uuid))
+      .filter(({ entry }) => mounts.isEnabled(tx, entry.uuid))
       .map((mount) => ({ namespace, mount })),
   );
 }

@@ -38,7 +38,27 @@ describe("a moved lease", () => {
     expect(outside.asked).toHaveLength(3);
   });
 
+  it("that is revoked in a merge waits for the cut-over, and no import revives it", async () => {
+    await move.bring("tokens", [move.token("a"), move.token("b")]);
+    await move.bring("leases", [lease("own"), lease("held", { token: "a" }), lease("freed", { token: "a" })]);
+    await move.bring("leases", [lease("freed", { token: "b" })]);
+    expect(await code("revoke", "own")).toContain("only the old server revokes this lease");
+    await move.write("auth/token/revoke", { token: oldId("a") });
+    await move.pass();
+    expect((await move.put("leases", [lease("own"), lease("held"), lease("late", { token: "a" })])).ended).toEqual(
+      ["own", "held"].map(idOf),
+    );
+    expect(outside.asked).toEqual([]);
+    await move.cutOver();
+    await move.pass();
+    expect(outside.asked.toSorted()).toEqual(["held", "late", "own"]);
+    await move.write("auth/token/revoke", { token: oldId("b") });
+    await move.pass();
+    expect(outside.asked).toContain("freed");
+  });
+
   it("that is revoked here stays valid outside, and the next import brings it again", async () => {
+    await move.write("sys/move/rehearsal");
     await move.bring("tokens", [move.token("a"), move.token("b")]);
     await move.bring("leases", [lease("own"), lease("held", { token: "a" }), lease("freed", { token: "a" })]);
     await move.bring("leases", [lease("freed", { token: "b" })]);

@@ -157,6 +157,7 @@ describe("a moved token", () => {
     ["itself alone", "auth/token/revoke-orphan", { token: held("b") }, ["a", "c"]],
     ["a prefix", "sys/leases/revoke-prefix/auth/token/create", { sync: false }, []],
   ])("is revoked by %s, and the next import brings it again", async (_way, path, body, left) => {
+    await move.write("sys/move/rehearsal");
     await move.bring("tokens", family());
     await move.write(path, body);
     await move.pass();
@@ -168,6 +169,24 @@ describe("a moved token", () => {
     expect(await working("a", "b", "c")).toEqual(["a", "b", "c"]);
     await move.write("auth/token/revoke", { token: held("a") });
     expect(await working("a", "b", "c")).toEqual([]);
+  });
+
+  it.each<[string, string, Record<string, unknown>, string[]]>([
+    ["its accessor", "auth/token/revoke-accessor", { accessor: "b" }, ["a"]],
+    ["its tree", "auth/token/revoke", { token: held("a") }, []],
+    ["itself alone", "auth/token/revoke-orphan", { token: held("b") }, ["a", "c"]],
+    ["a prefix", "sys/leases/revoke-prefix/auth/token/create", { sync: false }, []],
+    ["an offboarding", "sys/offboard/b", {}, ["a"]],
+  ])("is revoked by %s, and no later import of a merge revives it", async (_way, path, body, left) => {
+    await move.bring("tokens", family());
+    await move.write(path, body);
+    await move.pass();
+    expect(await working("a", "b", "c")).toEqual(left);
+    const { ended } = await move.put("tokens", [...family(), move.token("d", { parent: "b" })]);
+    expect(ended).toEqual(["a", "b", "c", "d"].filter((name) => !left.includes(name)));
+    await move.end("tokens", "b");
+    expect((await move.put("tokens", [move.token("b")])).ended).toEqual(["b"]);
+    expect(await working("a", "b", "c", "d")).toEqual(left);
   });
 
   it("stays ended by an offboarding, also after its cutoff has expired", async () => {
@@ -196,23 +215,30 @@ describe("a moved token", () => {
     expect((await move.put("tokens", [later])).ended).toEqual(["c"]);
   });
 
-  it("follows a renewal at the old server even after its copy has expired, and undoes one made here", async () => {
-    const items = family();
-    await move.bring("tokens", items);
-    await move.pass(2 * HOUR_MS);
-    expect(await working("a", "b", "c")).toEqual([]);
-    const renewed = items.map((item) => ({
-      ...item,
-      last_renewal_time: move.nowMs,
-      expire_time: move.nowMs + HOUR_MS,
-    }));
-    await move.bring("tokens", renewed);
-    expect(await working("a", "b", "c")).toEqual(["a", "b", "c"]);
-    await move.pass(1000);
-    await move.write("auth/token/renew-self", { increment: "3h" }, { token: held("a") });
-    await move.bring("tokens", renewed);
-    expect(await lookUp("a")).toMatchObject({ ttl: 3599 });
-  });
+  it.each([
+    ["a rehearsal undoes", false, 3599],
+    ["a merge keeps", true, 3 * 3600],
+  ])(
+    "follows a renewal at the old server even after its copy has expired, and %s one made here",
+    async (_, merge, ttl) => {
+      await move.write("sys/move/rehearsal", { merge });
+      const items = family();
+      await move.bring("tokens", items);
+      await move.pass(2 * HOUR_MS);
+      expect(await working("a", "b", "c")).toEqual([]);
+      const renewed = items.map((item) => ({
+        ...item,
+        last_renewal_time: move.nowMs,
+        expire_time: move.nowMs + HOUR_MS,
+      }));
+      await move.bring("tokens", renewed);
+      expect(await working("a", "b", "c")).toEqual(["a", "b", "c"]);
+      await move.pass(1000);
+      await move.write("auth/token/renew-self", { increment: "3h" }, { token: held("a") });
+      await move.bring("tokens", renewed);
+      expect(await lookUp("a")).toMatchObject({ ttl });
+    },
+  );
 
   it("ends when it has ended at the old server, and comes again if it was only withheld", async () => {
     await move.bring("tokens", family());
@@ -280,7 +306,23 @@ describe("a moved cubbyhole", () => {
     value: JSON.stringify(content),
   });
 
+  it("follows the old server, except for what a merge has deleted here", async () => {
+    await move.bring("tokens", [move.token("a")]);
+    await move.bring(
+      "cubbyholes",
+      ["x", "y", "z"].map((path) => value("a", path, { n: 1 })),
+    );
+    await world.call("delete", "cubbyhole/y", { token: held("a") });
+    expect((await move.put("cubbyholes", [value("a", "x", { n: 2 }), value("a", "y", { n: 2 })])).ended).toEqual([
+      "a/y",
+    ]);
+    await move.end("cubbyholes", "a/z");
+    expect(bodyOf(await world.call("list", "cubbyhole/", { token: held("a") }))).toEqual({ keys: ["x"] });
+    expect(bodyOf(await world.call("read", "cubbyhole/x", { token: held("a") }))).toEqual({ n: 2 });
+  });
+
   it("follows the old server, also in what was deleted or changed here", async () => {
+    await move.write("sys/move/rehearsal");
     await move.bring("tokens", [move.token("a")]);
     await move.bring(
       "cubbyholes",

@@ -124,7 +124,7 @@ function itemsPath<K extends KindName>(
       },
     },
     synopsis: `Take the ${form.what} of another server.`,
-    description: `${form.description} The response names the items that an offboarding here has \`ended\`, and gives the reasons for those that are \`refused\`.`,
+    description: `${form.description} The response names the items that have \`ended\` here and stay so, and gives the reasons for those that are \`refused\`.`,
   });
 }
 
@@ -155,7 +155,7 @@ function ledgerPath(services: ImportServices): SystemPath {
     },
     synopsis: "The ledger of a complete move.",
     description:
-      "Each entry is a name and a digest. The digest is empty if the item must be sent again, because it has ended or changed here.",
+      "Each entry is a name and a digest. The digest is null if the item stays ended here, as in a merge, and empty if it must be sent again.",
   });
 }
 

@@ -31,7 +31,6 @@ type Context = Omit<SystemContext, "transaction">;
 
 interface Wish {
   readonly isMerge: boolean;
-  readonly mounts: readonly string[];
   readonly administrators: readonly string[];
 }
 
@@ -45,8 +44,7 @@ export function rehearsalPath(services: RehearsalServices): SystemPath {
     effect: { class: "revocation", also: "move" },
     run: "effect",
     fields: {
-      merge: { type: "bool", description: "This cluster has clients of its own, whose access stays.", default: false },
-      mounts: { type: "string-slice", size: "body", description: "The paths of the source's mounts, for a merge." },
+      merge: { type: "bool", description: "This cluster has clients of its own, and so no rehearsal.", default: false },
       administrators: {
         type: "string-slice",
         size: "large",
@@ -67,12 +65,11 @@ export function rehearsalPath(services: RehearsalServices): SystemPath {
         summary: "Discard what was issued here since the move was opened.",
         async handler(context, fields) {
           const commands = commandsOf(services, context);
-          const [mounts = [], administrators = []] = [fields.get("mounts"), fields.get("administrators")];
           const rehearsal = await begin(services, commands, context, {
             isMerge: fields.get("merge"),
-            mounts,
-            administrators,
+            administrators: fields.get("administrators") ?? [],
           });
+          if (rehearsal === undefined) return { kind: "data", data: { merge: true } };
           const run = { services, commands, context, rehearsal };
           const discarded = await discardRehearsal(run);
           const [changed, irrevocable] = [await changedCredentials(services, run), await irrevocableCredentials(run)];
@@ -142,13 +139,13 @@ function gapsOf(
   return home && inNamespace(tx, home, () => new GapRows(namespaceKeys, tx));
 }
 
-/** The clients of a bridged mount have moved here already, so it is not rehearsed, and the cluster is in use. */
+/** Returns undefined for a cluster that is in use. So is one with a bridge, whose clients have moved here already. */
 async function begin(
   services: RehearsalServices,
   commands: Commands,
   context: Context,
   wish: Wish,
-): Promise<Rehearsal> {
+): Promise<Rehearsal | undefined> {
   const { namespaceKeys } = services;
   const bridged = await commands.read(async (tx) => {
     const paths = new Set<string>();
@@ -164,28 +161,26 @@ async function begin(
       throw refused("discarding a rehearsal needs all members to be upgraded", "older_cluster");
     const before = findRehearsal(services.identities.rows, tx);
     const isInUse = wish.isMerge || [...bridged].some((path) => path.startsWith(move.namespace));
-    // An import with `-only` names only some mounts.
-    const mounts = new Set([...(before?.mounts ?? []), ...wish.mounts.map((path) => move.namespace + path)]);
     const rehearsal: Rehearsal = {
       move: move.id,
       namespace: move.namespace,
       sinceMs: move.openedMs,
-      mounts: isInUse ? [...mounts.difference(bridged)] : undefined,
       administrators: wish.administrators,
       importer: nameOfToken(context.token),
       offboarded: before?.offboarded ?? [],
       closingUntilMs: 0,
     };
     gapsOf(services, tx, rehearsal)?.withdraw(REHEARSAL_GAP);
-    writeRehearsal(services.identities.rows, tx, rehearsal);
-    return rehearsal;
+    const begun = isInUse ? undefined : rehearsal;
+    writeRehearsal(services.identities.rows, tx, begun);
+    return begun;
   });
 }
 
-function describe({ move, mounts, offboarded }: Rehearsal): Record<string, JsonValue> {
+function describe({ move, offboarded }: Rehearsal): Record<string, JsonValue> {
   return {
     move,
-    merge: mounts !== undefined,
+    merge: false,
     offboarded: offboarded.flatMap((subject) => clientOfSubject(subject) ?? []),
   };
 }

@@ -2,15 +2,13 @@
 import { RefusedError } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { ImportRun } from "./import-run.ts";
-import { mountPathOf } from "./inventory.ts";
 import { type Body, put, strings } from "./kind.ts";
 import { isInUse } from "./made-here.ts";
 
 const PATH = "sys/move/rehearsal";
 const NOT_DISCARDED =
   "What is issued or changed here before the cut-over stays, because not all members of this cluster are upgraded.";
-const MERGE =
-  "This cluster is in use, so what is made or changed here stays. Only the credentials that the source's mounts issue here are discarded.";
+const MERGE = "This cluster is in use, so what is issued, made, changed or ended here stays.";
 
 interface Irrevocable {
   readonly mount: string;
@@ -49,15 +47,11 @@ export async function discardRehearsal(
   run: ImportRun,
   { isEverything }: { readonly isEverything: boolean },
 ): Promise<Discarded> {
-  const { from, record, administrators } = run;
+  const { record, administrators } = run;
   // Until an import has seen the whole destination, that may have clients of its own.
   if (isEverything && run.to.unread.size === 0) record.isMerge ??= await isInUse(run);
-  const mounts = [...from.items.values()].filter(
-    ({ kind, selected, body }) => kind.stage === "mount" && selected && body["type"] !== "token",
-  );
   const wish = {
     merge: record.isMerge ?? true,
-    mounts: mounts.map(mountPathOf),
     administrators: strings(administrators.group?.body["member_entity_ids"]),
   };
   const data = await put(root, PATH, wish).catch((error: unknown) => {
@@ -70,10 +64,8 @@ export async function discardRehearsal(
   // The clients of a bridge stay here after it is closed.
   if (isMerge && record.isMerge === false) record.isMerge = true;
   record.rehearsal = isMerge ? undefined : String(data["move"]);
-  return {
-    changed: isMerge ? undefined : new Set(strings(data["changed"])),
-    notes: [...(record.isMerge ? [MERGE] : []), ...notesOf(data)],
-  };
+  if (isMerge) return { changed: undefined, notes: record.isMerge ? [MERGE] : [] };
+  return { changed: new Set(strings(data["changed"])), notes: notesOf(data) };
 }
 
 function notesOf({ discarded, irrevocable }: Body): readonly string[] {

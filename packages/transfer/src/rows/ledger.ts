@@ -24,7 +24,7 @@ export interface Moved {
   body(): Body;
 }
 
-/** `ended`: its client was offboarded here. A server of 0.7.0 also says so of all that was revoked there. */
+/** `ended`: its client was offboarded here, or it has ended here outside of a rehearsal. */
 export type Outcome = "here" | "ended" | { readonly refusal: string };
 
 export function digestOf(...contents: readonly unknown[]): string {
@@ -34,7 +34,7 @@ export function digestOf(...contents: readonly unknown[]): string {
 /** Counts an outcome. `name` is shown with a gap. */
 export function count(tally: Tally, what: string, name: string, outcome: Outcome): void {
   if (outcome === "here") tally.copied(what);
-  else if (outcome === "ended") tally.left(what, "they were offboarded or destroyed here");
+  else if (outcome === "ended") tally.left(what, "they have ended here since an earlier import");
   else tally.gap(what, name, outcome.refusal);
 }
 
@@ -43,7 +43,7 @@ type Context = Pick<RowContext, "plans" | "run" | "snapshot">;
 export class Ledger {
   readonly #context: Context;
   readonly #kind: string;
-  /** The digests by name; null for what has ended at a server of 0.7.0. */
+  /** The digests by name; null for what stays ended here. */
   readonly #known = new Map<string, string | null>();
   readonly #kept = new Set<string>();
 
@@ -61,6 +61,11 @@ export class Ledger {
       after = (page["next"] as string) || undefined;
     }
     return ledger;
+  }
+
+  /** True if an earlier import has brought it, and it has not ended here. */
+  has(name: string): boolean {
+    return typeof this.#known.get(name) === "string";
   }
 
   /** Leaves it as it is here, if it is. */

@@ -29,7 +29,9 @@ export async function copyTokens(
     for (const decision of level) {
       const line = lineOf(decision);
       const above = line.parent?.outcome ?? "here";
-      if (above === "here") yield itemOf(context, decision, line);
+      // A child that was made an orphan here has outlived its parent.
+      if (above === "here" || (above === "ended" && ledger.has(decision.token.name)))
+        yield itemOf(context, decision, line);
       else report(decision, above);
     }
   }
