@@ -11,7 +11,7 @@ import type { ReviewServices } from "../access/review.ts";
 import { isSameWriter, writersNamed } from "./direct-writers.ts";
 import { requireGiver, requireOtherNames } from "./giver.ts";
 import { approversAt, approversPath, type ProtectionWish } from "./protection-change.ts";
-import { requireShareable } from "./put-share.ts";
+import { requireProtectable, requireShareable } from "./put-share.ts";
 import { type CurrentHolder, currentHolder, findHolder, type Scope } from "./share-holders.ts";
 
 /** A request has room for the queues of this many. */
@@ -34,6 +34,7 @@ export async function putProtection(
   const named = { ...place, role: "approver", name: "" } as const;
   requireShareable(named);
   const { origin } = await requireGiver(services, context, named);
+  requireProtectable(services, context);
   const stored = approversAt(scope, place).map((share) => services.shares.withOrigin(tx, share));
   const before = stored.map(({ holder }) => currentHolder(scope, holder));
   const holders = distinct(wish.approvers?.map((name) => approverNamed(scope, name, before)) ?? before);

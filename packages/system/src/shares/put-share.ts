@@ -1,5 +1,6 @@
 /** Writes a share. No giver shortens what the holder has from another, unless the request asks for an earlier end. */
 
+import { findRehearsal, isRehearsed } from "@strongroom/core/common";
 import type { SystemContext } from "@strongroom/core/endpoint";
 import {
   isSameShare,
@@ -44,6 +45,15 @@ export function requireShareable(named: Named): void {
   if (refusal !== undefined) throw invalid(`the folder cannot be shared: ${refusal}`);
 }
 
+/** No import of a rehearsal could write in a protected folder, nor end the protection (ADR 148). Throws `LogicalError`. */
+export function requireProtectable(
+  { identities }: ReviewServices,
+  { transaction: tx, namespace }: SystemContext,
+): void {
+  if (isRehearsed(findRehearsal(identities.rows, tx), namespace))
+    throw refused("a move is open, and its imports must write in this folder: protect it after `strongroom cut-over`");
+}
+
 /** Works like `putShare`, for a caller that has checked the folder and the giver. */
 export async function storeShare(
   services: ReviewServices,
@@ -55,6 +65,7 @@ export async function storeShare(
   const { transaction: tx } = context;
   const { mount, folder, role } = named;
   if (role === "proposer") requireProposable(context, named);
+  if (role === "approver") requireProtectable(services, context);
   const { holder, stored } = lookUp({ services, tx }, named);
   if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
   await requireOtherNames(services, context, named, { holder, operation: "update" });
