@@ -108,6 +108,47 @@ describe("the rehearsal of a move", () => {
     expect(await to.read("kv/test")).toEqual({ a: 1 });
   });
 
+  it("names what it lists, after the other gaps, and gives commands that work", async () => {
+    await from.fill({ "sys/mounts/transit": { type: "transit" }, "sys/mounts/pki": { type: "pki" } });
+    await old.storeMounts();
+    await imported();
+    await to.fill({ "transit/keys/trial": {}, "identity/entity/name/tester": {} });
+    await to.write("pki/keys/generate/internal", { key_type: "ec" });
+    await from.remove(ANN);
+    const { out } = await to.run(["import", "-complete"], { other: from, typed: old.share });
+    expect(out).toContain('Made in the rehearsal (entities, "tester")');
+    expect(out).toMatch(/ann\/deleted.*\/made-here/s);
+    expect(out).not.toMatch(/\/made-here.*ann\/deleted/s);
+    const remedies = [...out.matchAll(/import again after: (.*)/g)].flatMap(([, line = ""]) => line.split(" && "));
+    for (const remedy of remedies) expect(await to.run(remedy.split(" ").slice(1))).toMatchObject({ code: 0 });
+    expect(await imported("-delete", "-yes")).toMatchObject({ code: 0, gaps: {} });
+  });
+
+  it("protects no folder until the cut-over, because the imports could not write there", async () => {
+    await imported();
+    const protect = () => to.write("sys/protections/kv/shop", { approvers: "ann" });
+    await expect(protect()).rejects.toThrow("protect it after `strongroom cut-over`");
+    await expect(to.write("sys/shares/kv/shop/approver:ann")).rejects.toThrow("protect it after");
+    await to.write("sys/move/cut-over");
+    await protect();
+    expect(await to.read("sys/protections/kv/shop")).toMatchObject({ approvals: 1 });
+  });
+
+  it("says in the plan what would make it a merge, while that can still be deleted", async () => {
+    await to.fill({ "secret/data/trial": { data: { a: 1 } } });
+    const cause = has("such as secret/trial. For a rehearsal, delete");
+    expect(await imported("-plan")).toMatchObject({ notes: expect.arrayContaining([cause]) });
+    await to.remove("secret/metadata/trial");
+    expect((await imported())["notes"]).not.toContainEqual(has("in use"));
+  });
+
+  it("says that it has not begun after an import with -only", async () => {
+    const none = has("no rehearsal");
+    expect((await imported("-only=kv/"))["notes"]).toContainEqual(none);
+    expect((await imported())["notes"]).not.toContainEqual(none);
+    expect((await imported("-only=kv/"))["notes"]).not.toContainEqual(none);
+  });
+
   it("does not list a secret that the source has deleted", async () => {
     await imported();
     await from.remove("kv/app");
@@ -149,6 +190,7 @@ describe("the rehearsal of a move", () => {
     await to.write("auth/own/users/lee", { password: "pw" });
     await to.write("auth/token/revoke-self", {}, { token: oldId("worker") });
     await to.write(`${ROLE}/secret-id/destroy`, { secret_id: "moved" });
+    await to.write("sys/protections/kv/shop", { approvers: "ann" });
     expect(await imported()).toMatchObject({ code: 0, notes: expect.arrayContaining([has("This cluster is in use")]) });
     expect(await Promise.all(tokens.map(({ token }) => works(token)))).toEqual([true, true, true]);
     expect(await works(oldId("worker"))).toBe(false);

@@ -61,7 +61,7 @@ async function runStages(plan: ImportPlan, progress: Progress): Promise<ImportOu
   const deletions = run.deletes ? plan.deletions : [];
   const copier = new Copier(run);
   const completeImport = plan.complete && new CompleteImport(plan.complete, { run, copier, plans, progress });
-  if (!plans) await completeImport?.open();
+  await (plans ? completeImport?.foresee() : completeImport?.open());
   await markUnfinished(plan);
   if (!plans) await makeRoom(run, plan.administrators);
   reportUnguarded(run, plan.administrators);

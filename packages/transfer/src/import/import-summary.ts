@@ -1,5 +1,6 @@
 /** The report of a complete move on one screen: the verdict, the decisions that are left, and what to check by hand. */
 import { listed, reasonLines } from "../report.ts";
+import { MADE_HERE } from "./made-here.ts";
 import { command } from "./settings.ts";
 
 const GAPS_SHOWN = 5;
@@ -32,8 +33,7 @@ interface Surroundings {
 export function summaryText(findings: Findings, { checklist, notes, source }: Surroundings, isWhole: boolean): string {
   const section = (title: string, lines: readonly string[], max: number): string =>
     listed(title, lines, isWhole ? lines.length : max, "in the whole report");
-  // More access is the gravest finding, so no other gap may push it off the screen.
-  const gaps = [...findings.gaps].toSorted(([a], [b]) => Number(b.endsWith("/access")) - Number(a.endsWith("/access")));
+  const gaps = [...findings.gaps].toSorted(([a], [b]) => rankOf(a) - rankOf(b));
   const remarks = Object.entries(findings.remarks).flatMap(([what, count]) => (count === 0 ? [] : `${count} ${what}`));
   return [
     `${verdictOf(findings, source)}\n`,
@@ -43,6 +43,12 @@ export function summaryText(findings: Findings, { checklist, notes, source }: Su
     section("Not in the source's storage, so check it yourself", checklist, CHECKS_SHOWN),
     remarks.length === 0 || isWhole ? "" : `\nAlso in the whole report: ${remarks.join(", ")}.\n`,
   ].join("");
+}
+
+/** No gap may push a graver one off the screen. More access is the gravest, and a rehearsal leaves many harmless objects. */
+function rankOf(gap: string): number {
+  if (gap.endsWith("/access")) return 0;
+  return gap.endsWith(MADE_HERE) ? 2 : 1;
 }
 
 function verdictOf({ plans, count, gaps: { size } }: Findings, source: string | undefined): string {

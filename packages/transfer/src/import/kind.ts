@@ -49,6 +49,8 @@ export interface Kind {
   readonly deletionPath?: (item: Place) => string;
   /** Lifts the protection of a copy that must go. Throws `RemoteError` if it must stay. */
   readonly allowDeletion?: (target: PacedApi, item: Item) => Promise<unknown>;
+  /** The command line with which an operator deletes an object, if a `delete` of its path does not. */
+  readonly deletionCommand?: (item: Place) => string;
   /** An object of this name at the destination stays as it is. The report only notes that of the source. */
   readonly keepsNamesake?: true;
   /** True for the settings that a server has before an operator changes them. */

@@ -17,12 +17,16 @@ import { NAMESPACES } from "./system-kinds.ts";
 /** The mount that `setup` makes, and a development server. */
 const FIRST_MOUNT = "sys/mounts/secret";
 
-/** True if the destination has objects of its own. Call it before the first copy of a move. */
-export async function isInUse(run: ImportRun): Promise<boolean> {
-  if (ownObjects(run).length > 0) return true;
+/** The end of the name of each gap that `madeHere` returns. */
+export const MADE_HERE = "/made-here";
+
+/** Returns the path of one of the destination's own objects or secrets, if it has any. Call it before the first copy of a move. */
+export async function findOwn(run: ImportRun): Promise<string | undefined> {
+  const [object] = ownObjects(run);
+  if (object !== undefined) return object.path + nameBehindId(object);
   const first = run.to.kvMounts.find((mount) => mountItemPath(mount) === FIRST_MOUNT);
   const names = first && (await new ServerSource(run.target).names(first, new Failures()));
-  return names?.some((name) => run.record.get(secretKey(`${first?.path}${name}`)) === undefined) ?? false;
+  return names?.map((name) => `${first?.path}${name}`).find((path) => run.record.get(secretKey(path)) === undefined);
 }
 
 /** What the destination had before the writes of an import, which also deletes and forgets. */
@@ -55,7 +59,7 @@ export async function madeHere(
       planned?.existing ?? (isOnlyHere ? await new ServerSource(run.target).names(mount, new Failures()) : []);
     for (const name of names) {
       if (!atSource.has(name) && before.record.get(secretKey(mount.path + name)) === undefined)
-        gaps.push(gapOf(mount.path + name, "secret", kvPath(mount, "metadata", name)));
+        gaps.push(gapOf(mount.path + name, "secret", command("delete", kvPath(mount, "metadata", name))));
     }
   }
   return gaps;
@@ -79,11 +83,18 @@ function ownObjects(run: ImportRun): readonly Item[] {
 }
 
 function gapOfObject(item: Item): Gap {
-  const path = item.kind.deletionPath?.(item) ?? item.path;
-  return gapOf(item.kind.stage === "mount" ? mountPathOf(item).slice(0, -1) : path, item.kind.what, path);
+  const { kind } = item;
+  const path = kind.deletionPath?.(item) ?? item.path;
+  const remedy = kind.deletionCommand?.(item) ?? command("delete", path);
+  return gapOf(kind.stage === "mount" ? mountPathOf(item).slice(0, -1) : path, kind.what + nameBehindId(item), remedy);
 }
 
-function gapOf(path: string, what: string, requestPath: string): Gap {
-  const reason = `Made in the rehearsal (${what}). Dismiss it to keep it, or import again after: ${command("delete", requestPath)}`;
-  return { path: `${path}/made-here`, reason };
+/** An ID tells an operator nothing about its object. */
+function nameBehindId({ kind, body: { name } }: Item): string {
+  return kind.byId !== undefined && typeof name === "string" ? `, ${JSON.stringify(name)}` : "";
+}
+
+function gapOf(path: string, what: string, remedy: string): Gap {
+  const reason = `Made in the rehearsal (${what}). Dismiss it to keep it, or import again after: ${remedy}`;
+  return { path: path + MADE_HERE, reason };
 }

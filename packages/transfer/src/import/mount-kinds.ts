@@ -237,7 +237,10 @@ const PKI: Particulars = {
       signature_bits: data["signature_bits"] || (data["key_type"] === "rsa" ? 256 : 0),
     }),
   },
-  "key/": unexportable("private keys", "keys/", () => "Import your copy, or make a new issuer"),
+  "key/": {
+    ...unexportable("private keys", "keys/", () => "Import your copy, or make a new issuer"),
+    deletionCommand: ({ mount, name }) => command("delete", `${mount}key/${name}`),
+  },
   // It names one of these keys.
   "config/keys": null,
   "eab/": unexportable("keys of ACME accounts", "eab/", () => "Issue new ones"),

@@ -3,12 +3,14 @@ import { RefusedError } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { ImportRun } from "./import-run.ts";
 import { type Body, put, strings } from "./kind.ts";
-import { isInUse } from "./made-here.ts";
+import { findOwn } from "./made-here.ts";
 
 const PATH = "sys/move/rehearsal";
 const NOT_DISCARDED =
   "What is issued or changed here before the cut-over stays, because not all members of this cluster are upgraded.";
 const MERGE = "This cluster is in use, so what is issued, made, changed or ended here stays.";
+const UNDECIDED =
+  "There is no rehearsal until an import has seen all of this cluster, without -only: what happens here stays, and rotate-root locks the old server out.";
 
 interface Irrevocable {
   readonly mount: string;
@@ -41,15 +43,33 @@ export async function resumeRehearsal(
   );
 }
 
+/**
+ * Decides, once for each source, whether the move is a merge. Returns the sentences that say why it has no rehearsal. A plan
+ * calls it too, because an operator can change the answer only before the first import.
+ */
+export async function decideMerge(
+  run: ImportRun,
+  { isEverything }: { readonly isEverything: boolean },
+): Promise<readonly string[]> {
+  const { record, to, plans } = run;
+  if (record.isMerge !== undefined) return record.isMerge ? [MERGE] : [];
+  // Until an import has seen the whole destination, that may have clients of its own.
+  if (!isEverything || to.unread.size > 0) return [UNDECIDED];
+  const own = await findOwn(run);
+  record.isMerge = own !== undefined;
+  if (own === undefined) return [];
+  const remedy = plans ? " For a rehearsal, delete such objects before the first import." : "";
+  return [MERGE, `It counts as in use because it has more than \`setup\` made, such as ${own}.${remedy}`];
+}
+
 /** Follows the opening of the move. Throws `RemoteError`. */
 export async function discardRehearsal(
   root: PacedApi,
   run: ImportRun,
-  { isEverything }: { readonly isEverything: boolean },
+  extent: { readonly isEverything: boolean },
 ): Promise<Discarded> {
   const { record, administrators } = run;
-  // Until an import has seen the whole destination, that may have clients of its own.
-  if (isEverything && run.to.unread.size === 0) record.isMerge ??= await isInUse(run);
+  const reasons = await decideMerge(run, extent);
   const wish = {
     merge: record.isMerge ?? true,
     administrators: strings(administrators.group?.body["member_entity_ids"]),
@@ -64,7 +84,7 @@ export async function discardRehearsal(
   // The clients of a bridge stay here after it is closed.
   if (isMerge && record.isMerge === false) record.isMerge = true;
   record.rehearsal = isMerge ? undefined : String(data["move"]);
-  if (isMerge) return { changed: undefined, notes: record.isMerge ? [MERGE] : [] };
+  if (isMerge) return { changed: undefined, notes: reasons.length > 0 ? reasons : [MERGE] };
   return { changed: new Set(strings(data["changed"])), notes: notesOf(data) };
 }
 

@@ -3,8 +3,8 @@
 import { createPrivateKey } from "node:crypto";
 import { RemoteError } from "@strongroom/client/commands";
 import { parseExactly } from "@strongroom/json/exact";
-import { type Body, get, type Kind, pick, put, type Write, without } from "./kind.ts";
-import { differences } from "./settings.ts";
+import { type Body, get, type Kind, type Place, pick, put, type Write, without } from "./kind.ts";
+import { command, differences } from "./settings.ts";
 
 /** The types of keys that can be rebuilt from an export, with their numbers in a backup. */
 const TYPE_CODES: Readonly<Record<string, number>> = {
@@ -32,6 +32,7 @@ export const TRANSIT_KEYS: Kind = {
   computed: COMPUTED,
   resumePath: ({ path }) => `${path}/config`,
   allowDeletion: (target, { path }) => put(target, `${path}/config`, { deletion_allowed: true }),
+  deletionCommand: keyDeletionCommand,
   body: (data) => ({
     ...pick(data, ["type", "auto_rotate_period", ...COMPUTED, ...FLAGS, ...VERSIONS]),
     versions: creationTimes(data["keys"]),
@@ -134,4 +135,9 @@ function materialOf(type: string, exported: string): Body {
     parseExactly(String(BigInt(`0x0${Buffer.from(part, "base64url").toString("hex")}`))),
   );
   return jwk.kty === "EC" ? { ec_d: d } : { rsa_key: { N: n, E: e, D: d, Primes: [p, q], Precomputed: { Qinv: qi } } };
+}
+
+/** Returns the command line that deletes a transit key, which is protected by default. */
+export function keyDeletionCommand({ path }: Place): string {
+  return `${command("write", `${path}/config`, "deletion_allowed=true")} && ${command("delete", path)}`;
 }

@@ -7,7 +7,7 @@ import { openMove, withdrawProof } from "../import/import-state.ts";
 import { mountItemPath, mountPathOf } from "../import/inventory.ts";
 import { put, type Stage } from "../import/kind.ts";
 import { type Before, beforeImport, madeHere } from "../import/made-here.ts";
-import { discardRehearsal } from "../import/rehearsal.ts";
+import { decideMerge, discardRehearsal } from "../import/rehearsal.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Selection } from "../selection.ts";
 import { SnapshotError } from "../snapshot/errors.ts";
@@ -116,6 +116,12 @@ export class CompleteImport {
     for (const note of notes) this.#context.tally({ path: "sys/" }).notes.add(note);
     run.record.snapshotIndex = snapshot.index;
     await run.record.save();
+  }
+
+  /** Takes the place of `open` in a plan. */
+  async foresee(): Promise<void> {
+    const { run, tally } = this.#context;
+    for (const note of await decideMerge(run, this.#complete)) tally({ path: "sys/" }).notes.add(note);
   }
 
   /** Runs the importers that follow a stage. */

@@ -5,8 +5,8 @@ import { RemoteError } from "@strongroom/client/commands";
 import { forEachAtOnce } from "../at-once.ts";
 import type { ImportRun } from "../import/import-run.ts";
 import { type Body, type Item, put } from "../import/kind.ts";
-import { command, differences, isSet } from "../import/settings.ts";
-import { firstOwnVersion, keepFlags } from "../import/transit-keys.ts";
+import { differences, isSet } from "../import/settings.ts";
+import { firstOwnVersion, keepFlags, keyDeletionCommand } from "../import/transit-keys.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { joinedItems, NOT_IN_SNAPSHOT } from "./joins.ts";
 import { eachMount, type Joiner, type RowImporter } from "./row-importer.ts";
@@ -41,9 +41,8 @@ const joinKey: Joiner = (item, { rows }) => {
     check: async ({ found, isCopy, isRehearsed, ...servers }) => {
       if (isRehearsed) return;
       if ((isCopy && found.body["first_own_version"] === undefined) || (await isSameKey(servers, times, found))) return;
-      const remedy = `${command("write", `${item.path}/config`, "deletion_allowed=true")} && ${command("delete", item.path)}`;
       const reason = "the key here has a version that the source's lacks, and is kept. If no ciphertext needs it";
-      throw new RemoteError(`${reason}, import again after: ${remedy}`, 409);
+      throw new RemoteError(`${reason}, import again after: ${keyDeletionCommand(item)}`, 409);
     },
     write: async (write) => {
       const { target, found } = write;
