@@ -75,6 +75,8 @@ describe("renderTemplate", () => {
     "{{ if .user }}{{ .user }}{{ else }}none{{ end }}",
     '{{ with index . "user" }}{{ . }}{{ else }}none{{ end }}',
     '{{ or .user "none" }}',
+    '{{ or .user.name "none" }}',
+    "{{ if .user.name }}{{ .user.name }}{{ else }}none{{ end }}",
     '{{ .user | sprig_default "none" }}',
     '{{ if and (not .user) (ne .user "x") }}none{{ end }}',
     "{{ range .user }}{{ else }}none{{ end }}",

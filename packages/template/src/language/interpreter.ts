@@ -206,7 +206,7 @@ class Interpreter<Context> {
   }
 
   #field(value: Found, name: string): Found {
-    if (value instanceof MissingKey) throw this.#invalid(value.reason);
+    if (value instanceof MissingKey) return value;
     if (value instanceof Struct) {
       if (value.fields.has(name)) return value.fields.get(name);
       const names = [
