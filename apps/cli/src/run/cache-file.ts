@@ -82,7 +82,7 @@ export class CacheFile {
   }
 
   #decrypt(text: string): Contents {
-    if (text === "") throw new Error("it has not been written yet");
+    if (text === "") throw new Error("it has not been written yet, or was removed when a secret was denied or missing");
     const [, version, encoded = ""] = text.split(" ");
     if (version !== VERSION) throw new Error("its format version is unknown");
     for (const scope of this.#options.scopes) {

@@ -36,6 +36,7 @@ async function open() {
     at = address,
     path = "secret/app",
     follows = false,
+    appliesRemovals = false,
     token = rootChild,
     cache = undefined as CacheFile | undefined,
     rollout = undefined as object | undefined,
@@ -48,6 +49,7 @@ async function open() {
       sources: path.split(" ").map(sourceOf),
       names: {},
       follows,
+      appliesRemovals,
       cache,
       sharesToken: false,
       openRollout: rollout && (() => rollout as Rollout),
@@ -170,6 +172,21 @@ it("drops an added secret that is deleted after a failed turn, and still keeps w
   await expect.poll(() => rollout.hasFailed).toBe(true);
   await node.call("delete", "secret/data/added");
   await expect.poll(() => Object.fromEntries(variables)).toEqual({ password: "first", other: "1" });
+});
+
+it("applies the removal of a named key if it is told to, and caches no state that a start would refuse", async () => {
+  const { folder, put, feedOf } = await open();
+  const options = { path: join(folder, "cache"), key: "key", scopes: ["one"], maxAgeMs: Number.POSITIVE_INFINITY };
+  const cache = new CacheFile(options, { clock: nodeClock, entropy: nodeEntropy });
+  await put({ user: "u", pw: "p" }, "db");
+  const feed = feedOf({ path: "U=secret/db#user P=secret/db#pw", follows: true, appliesRemovals: true, cache });
+  let variables = await feed.start();
+  feed.onChange = async (next) => {
+    variables = next;
+  };
+  await put({ pw: "q" }, "db");
+  await expect.poll(() => Object.fromEntries(variables)).toEqual({ P: "q" });
+  expect(Object.fromEntries(cache.load().variables)).toEqual({ U: "u", P: "p" });
 });
 
 it("keeps what a start from the cache has got, and caches no secret that is deleted", async () => {

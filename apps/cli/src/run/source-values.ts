@@ -63,7 +63,10 @@ export async function renewValues(
   const combine = (kept: ReadonlySet<string>): Promise<Supply> => {
     const secretsOf = async (key: string): Promise<readonly ReportedValues[]> =>
       kept.has(key) ? lastOf(key).secrets : present(reads.get(key), "each source is read").secrets;
-    return variablesFrom((source) => secretsOf(keyOf(source)), sources, { ...options, allowsMissingKeys: keeps });
+    return variablesFrom((source) => secretsOf(keyOf(source)), sources, {
+      ...options,
+      allowsMissingKeys: last.size > 0,
+    });
   };
   let errors: ReadonlyMap<string, Error> = new Map();
   const supply = await combine(new Set()).catch(async (error: unknown) => {
@@ -87,7 +90,10 @@ export async function renewValues(
   // A cache that was saved with other options may not fit these.
   const cached = isCached ? await combine(new Set(reads.keys())).catch(() => undefined) : undefined;
   const all = reader.keep("variables", supply, cached);
-  const canStart = failures.size === 0 && sources.every(({ single }) => !single || !all.get(single.name)?.isKept);
+  const hasKey = ({ single }: Source, { secrets }: SourceValue): boolean =>
+    single === undefined || secrets.some(({ data }) => Object.hasOwn(data, single.key));
+  const canStart =
+    failures.size === 0 && sources.every((each) => hasKey(each, present(bySource.get(keyOf(each)), "each is read")));
   const forStart = canStart ? { variables: valuesIn(supply), bySource } : undefined;
   return { variables: valuesIn(all), bySource, forStart, failures };
 }
