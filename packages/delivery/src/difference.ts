@@ -2,6 +2,7 @@
 import type { JsonObject } from "@strongroom/client/http";
 import { hasValues, namesIn } from "./folder.ts";
 import type { Version } from "./issuer.ts";
+import type { KeptNames } from "./kept-names.ts";
 import type { Source } from "./source.ts";
 
 /** The version of each source, or undefined for one that has failed. */
@@ -17,6 +18,8 @@ interface DifferenceParts extends Pick<Difference, "rendered" | "isStart" | "isN
   readonly held: Versions;
   /** The sources that keep their version because the new one cannot be used. They are no part of the change. */
   readonly fallbacks: Versions;
+  /** The names that the target has before and after the change. */
+  readonly names: { readonly held: KeptNames | undefined; readonly rendered: KeptNames };
 }
 
 /** Times are monotonic. */
@@ -54,6 +57,17 @@ export class Difference {
 
   get renderedKvVersions(): readonly KvVersion[] {
     return kvVersionsIn(this.rendered);
+  }
+
+  /** The new versions that the target gets together with kept names. Its health does not show that a start with them works. */
+  get keptKvVersions(): readonly KvVersion[] {
+    const changed = new Map([...this.rendered].filter(([source, version]) => this.#held.get(source) !== version));
+    return kvVersionsIn(changed).filter(({ path }) => this.keeps("rendered", path));
+  }
+
+  /** True if the target keeps a name that the secret at `path` has lost, before or after the change. */
+  keeps(when: "held" | "rendered", path: string): boolean {
+    return this.#parts.names[when]?.reports.some((report) => report.path === path) === true;
   }
 
   get heldFolders(): readonly FolderNames[] {

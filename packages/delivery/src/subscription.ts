@@ -218,6 +218,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
         held: this.#delivered,
         rendered: versions,
         fallbacks,
+        names: { held: this.#names, rendered: names },
         isStart: isFirst && this.#consumer.startsIn?.()?.start !== undefined,
         isNarrowed: narrowedToMs !== undefined,
         narrow: (endMs) => {

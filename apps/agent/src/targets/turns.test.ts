@@ -64,3 +64,28 @@ describe("an agent in a stopped rollout", { timeout: 120_000 }, () => {
     expect(await groups()).toMatchObject([{ state: "idle", changes: [] }]);
   });
 });
+
+describe("an agent that keeps a removed key in a rollout", { timeout: 120_000 }, () => {
+  const ALL = '{{ range $key, $value := (secret "secret/web").Data.data }}{{ $key }}={{ $value }} {{ end }}';
+
+  it("does not prove the version that lacks it, so a start takes a turn", async () => {
+    const host = await VirtualHost.create();
+    onTestFinished(() => host.close());
+    const config = ROLLOUT + host.template("all", ALL);
+    const groups = async () => (await host.ask("sys/rollouts"))["groups"];
+    await host.ask("secret/data/web", { data: { password: "old", user: "shop" } });
+    await host.start(config);
+    await host.pass(1);
+    await host.ask("secret/data/web", { data: { password: "new" } });
+    await host.pass(5);
+    expect([host.read("all"), await groups()]).toMatchObject([
+      "password=new user=shop ",
+      [{ state: "idle", changes: [] }],
+    ]);
+    await host.start(config);
+    expect([host.read("all"), await groups()]).toMatchObject([
+      "password=new ",
+      [{ state: "running", changes: [{ healthy_version: 1, tried_version: 2 }] }],
+    ]);
+  });
+});

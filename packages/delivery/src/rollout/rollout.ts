@@ -138,7 +138,7 @@ export class Rollout {
       else if (this.#begun.delete(turn)) turn.giveBack({ result: "unused" });
       throw error;
     }
-    this.#finish(turn, await awaitHealth(this.#parts, group, this.#stop.signal), takenIn(change));
+    this.#finish(turn, await awaitHealth(this.#parts, group, this.#stop.signal), takenIn(change), keptIn(change));
   }
 
   /**
@@ -245,7 +245,9 @@ export class Rollout {
     if (urgent) this.#note("warn", "the old credentials end soon or have ended: not waiting for a turn");
     try {
       const terms = { max_unavailable: group.maxUnavailable, timeout: Math.max(1, timeout), urgent };
-      const answer = await turn.ask({ ...terms, ...heldIn(change), ...takenIn(change) }, deadlineMs);
+      const { secrets, folders } = takenIn(change);
+      const tried = { secrets: listed([...secrets, ...keptIn(change)]), folders };
+      const answer = await turn.ask({ ...terms, ...heldIn(change), ...tried }, deadlineMs);
       if (answer === "waiting") this.#note("info", `waiting for a turn in the group ${group.name}`);
       if (answer === "stopped") this.#note("warn", `the rollout of ${group.name} has stopped: keeping the old secrets`);
       return answer;
@@ -255,12 +257,17 @@ export class Rollout {
     }
   }
 
-  #finish(turn: Turn, reason: string | undefined, { secrets, folders }: Taken = NOTHING): void {
+  #finish(
+    turn: Turn,
+    reason: string | undefined,
+    { secrets, folders }: Taken = NOTHING,
+    kept: readonly KvVersion[] = [],
+  ): void {
     if (!this.#begun.delete(turn)) return;
     this.#hasFailed = reason !== undefined;
     turn.giveBack(
       reason === undefined
-        ? { result: "healthy", secrets: listed(secrets), folders: listed(folders) }
+        ? { result: "healthy", secrets: listed(secrets), folders: listed(folders), ...(kept.length > 0 && { kept }) }
         : { result: "failed", reason },
     );
     if (reason === undefined) this.#note("info", "the instance is healthy, and its turn is over");
@@ -284,16 +291,26 @@ export class Rollout {
 /** What the instance has before a change. */
 function heldIn({ differences = [] }: RolloutChange): JsonObject {
   return {
-    held: listed(differences.flatMap(({ heldKvVersions }) => heldKvVersions)),
+    held: asAtStart(differences, "held"),
     held_folders: listed(differences.flatMap(({ heldFolders }) => heldFolders)),
   };
 }
 
 function takenIn({ differences = [] }: RolloutChange): Taken {
   return {
-    secrets: listed(differences.flatMap(({ renderedKvVersions }) => renderedKvVersions)),
+    secrets: asAtStart(differences, "rendered"),
     folders: listed(differences.flatMap(({ renderedFolders }) => renderedFolders)),
   };
+}
+
+/** The versions that the instance has as a start would get them, so without those of which any target keeps a lost name. */
+function asAtStart(differences: readonly Difference[], when: "held" | "rendered"): readonly KvVersion[] {
+  const versions = differences.flatMap((each) => each[`${when}KvVersions`]);
+  return listed(versions.filter(({ path }) => !differences.some((each) => each.keeps(when, path))));
+}
+
+function keptIn({ differences = [] }: RolloutChange): readonly KvVersion[] {
+  return listed(differences.flatMap(({ keptKvVersions }) => keptKvVersions));
 }
 
 /** Returns one entry for each path, within the cluster's limits. */

@@ -8,7 +8,7 @@ export type Answer = "granted" | "waiting" | "stopped";
 /** What an instance has after its turn. */
 export type Taken = { readonly secrets: readonly KvVersion[]; readonly folders: readonly FolderNames[] };
 export type Result =
-  | ({ readonly result: "healthy" } & Taken)
+  | ({ readonly result: "healthy"; readonly kept?: readonly KvVersion[] } & Taken)
   | { readonly result: "unused" }
   | { readonly result: "failed"; readonly reason: string };
 

@@ -24,7 +24,7 @@ export const VERSION_FIELDS = {
 } as const;
 
 export const LISTED_MAX = 256;
-const MALFORMED = `secrets and held must be lists of at most ${LISTED_MAX} objects`;
+const MALFORMED = `secrets, held and kept must be lists of at most ${LISTED_MAX} objects`;
 /** All versions of an identity share a row. */
 const PATH_BYTES_MAX = 512;
 
@@ -140,6 +140,15 @@ export class HealthyVersions {
       const known = this.of(named);
       if (known !== undefined && isNewer(named, known))
         this.#byPath.set(named.path, { ...known, tried: named.version });
+    }
+  }
+
+  /** Forgets the trial of versions that have done no harm and are not proved either, so that no later undo goes back on them. */
+  endTrial(taken: readonly NamedVersion[]): void {
+    for (const named of taken) {
+      const known = this.of(named);
+      if (known?.tried !== named.version) continue;
+      this.#byPath.set(named.path, { path: known.path, version: known.version, timeMs: known.timeMs });
     }
   }
 }

@@ -197,6 +197,11 @@ function finishPath(services: Services): SystemPath {
       ...TURN_FIELDS,
       result: { type: "string", description: "One of healthy, failed and unused.", default: "" },
       reason: { type: "string", description: "What has failed, for operators.", default: "" },
+      kept: {
+        type: "json",
+        members: VERSION_FIELDS,
+        description: "The KV versions that the instance has taken together with values which they have lost.",
+      },
     },
     operations: {
       update: {
@@ -219,6 +224,7 @@ function finishPath(services: Services): SystemPath {
               own.save({ turns: [...others, { ...turn, failure }] });
           } else if (held !== undefined && result === "healthy") {
             await own.versions.prove(await own.versions.parse(fields.get("secrets")));
+            own.versions.endTrial(await own.versions.parse(fields.get("kept")));
             own.sets.prove(await own.sets.parse(fields.get("folders")));
             // Without its list, the request does not say what the group has moved on to.
             const dropped = {
