@@ -199,9 +199,9 @@ describe("a held deletion", () => {
     const newest = [/refused$/, /^Delete .*applied$/, /^Create .*old: written user.*applied$/];
     const expected = newest.map((text) => expect.stringMatching(text));
     await open("");
-    await expect.poll(async () => (await rows("Results of your changes")()).slice(0, 3)).toEqual(expected);
+    await expect.poll(() => rows("Results of your changes")().slice(0, 3)).toEqual(expected);
     await open("approvals", "bob");
-    await expect.poll(async () => (await rows("Your recent decisions")()).slice(0, 3)).toEqual(expected);
+    await expect.poll(() => rows("Your recent decisions")().slice(0, 3)).toEqual(expected);
     await open(deletion);
     await sees("The change was applied.");
     await open(await held("update", "undelete/shop/prod/old", { versions: [1] }), "bob");

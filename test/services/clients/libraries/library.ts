@@ -45,7 +45,7 @@ export interface SettingsOptions {
   readonly applyRemovals?: boolean;
 }
 
-export interface Loaded {
+interface Loaded {
   readonly values: Readonly<Record<string, string>>;
   readonly kept: readonly string[];
   /** The first values, and all of which the library has notified its program. */
