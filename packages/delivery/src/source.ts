@@ -56,6 +56,8 @@ export class Source {
   #hasRequested = false;
   /** Counts the versions that have come from a batch. */
   #batched = 0;
+  /** The last version from a batch. */
+  #lastBatched: Version | undefined;
   /** A refresh that readers wait for. */
   #awaited: Promise<unknown> | undefined;
   #failures = 0;
@@ -142,9 +144,12 @@ export class Source {
       const version = { secret: data && secretWith(data, this.wanted, before?.secret) };
       // A version that has arrived in the meantime may be the newer one.
       if (before === undefined || this.version !== before || this.#closed) return version;
+      // If single reads contradict the batch, as those through a cache can, another one would only begin the next round.
+      const isRepeated = this.#lastBatched !== undefined && isSameSecret(this.#lastBatched.secret, version.secret);
       this.#batched++;
+      this.#lastBatched = version;
       this.#publish(version);
-      if (this.#parts.around.follows) this.#reload();
+      if (this.#parts.around.follows && !isRepeated) this.#reload();
       return version;
     };
   }

@@ -46,6 +46,7 @@ describe("a restored cluster on hold", () => {
   const hold = () => runTransaction(node.store, (tx) => tx.put(HOLD_KEY, 0, row), wait);
   const release = () => node.ask("DELETE", "sys/storage/raft/hold");
   const loseB = () => node.ask("DELETE", "secret/metadata/team/b/db");
+  const withoutB = (text: unknown) => String(text).replace("team/b/db", "team/b/lost");
   const template = { data: { count: "{{ len . }}" } };
 
   it.each([
@@ -87,11 +88,22 @@ describe("a restored cluster on hold", () => {
     // An earlier round of reads must not count for this one.
     for (const a of ["2", "1"]) await node.put("team/a/db", { a }).then(() => node.pass(2));
     const { send } = node.parts.http();
-    vi.spyOn(node.parts.http(), "send").mockImplementation((request) =>
-      send({ ...request, url: new URL(String(request.url).replace("team/b/db", "team/b/lost")) }),
+    vi.spyOn(node.parts.http(), "send").mockImplementation(({ url, body, ...rest }) =>
+      send({ ...rest, url: new URL(withoutB(url)), ...(body && { body: Buffer.from(withoutB(Buffer.from(body))) }) }),
     );
     await node.put("team/a/db", { a: "0" });
     expect(await stateAfter(5)).toEqual([kept, expect.stringMatching(/^False /)]);
+  });
+
+  it("comes to rest on the batch's state if single reads contradict it", async () => {
+    await start({ dataFrom: [A, B] });
+    await hold();
+    const { send } = node.parts.http();
+    vi.spyOn(node.parts.http(), "send").mockImplementation((request) =>
+      send({ ...request, url: new URL(withoutB(request.url)) }),
+    );
+    await node.put("team/b/db", { b: "2" });
+    expect(await stateAfter(5)).toEqual([{ a: "1", b: "2" }, READY]);
   });
 
   it("is read again after its release, since no watch may report that a secret is back", async () => {
