@@ -78,6 +78,8 @@ async function share(table: RouteTable): Promise<Body> {
 }
 
 async function protection(table: RouteTable): Promise<Body> {
+  // An earlier sample may have begun a rehearsal, in which no folder can be protected.
+  await table.send("update", "sys/move/rehearsal", { merge: true });
   const { folder } = await share(table);
   return { path: `${String(folder)}prod`, approvers: [await idOf(table, "entity")], approvals: 1, direct: [] };
 }
