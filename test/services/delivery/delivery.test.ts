@@ -140,7 +140,8 @@ describe("delivery", { timeout: 120_000 }, () => {
     }));
     const [one, two] = [{ n: 1 }, { n: 2 }];
     expect(all.value).toEqual({ bare: one, full: one, pinned: one, version: 1, names: ["database/"], old: one });
-    expect(count("read")).toBe(6);
+    // Six sources, and the batch that proves their state.
+    expect(count("read")).toBe(7);
     await write("secret/data/database/x", { data: two });
     await write("secret/data/later", { data: two });
     await write("old/a", two);

@@ -155,7 +155,7 @@ describe("run -on-change", { timeout: 180_000 }, () => {
   it("replaces the files before it sends a signal", async () => {
     await put("d", { v: "1", old: "x" });
     const script = `show() { echo $(cat $v_FILE) $(ls $(dirname $v_FILE)); }; trap show HUP; show; ${IDLE}`;
-    const run = start(["-on-change=HUP", "-files", "secret/d"], script);
+    const run = start(["-on-change=HUP", "-apply-removals", "-files", "secret/d"], script);
     await run.prints("1 old v");
     await put("d", { v: "2" });
     await run.prints("1 old v", "2 v");
