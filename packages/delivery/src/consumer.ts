@@ -21,7 +21,7 @@ export interface Consumer<Value> {
   ended?(origin: Origin): void;
   /** Learns of the names that have vanished since the last call, and that the target keeps, as in `A is gone from secret/app`. */
   vanished?(description: string): void;
-  /** With true, the reader keeps no name that has vanished. */
+  /** True if a name that vanishes is removed at once, and not kept until the next start. */
   readonly appliesRemovals?: boolean | undefined;
   /** True while the target is unhealthy after its turn. A name that vanishes then is not kept: an undo removes what was added. */
   hasFailedTurn?(): boolean;

@@ -32,7 +32,7 @@ export class KeptNames {
   readonly #sets = new Map<string, ReadonlyMap<string, Named>>();
   /** Those of the last delivery. Undefined if removals apply at once. */
   readonly #held: ReadonlyMap<string, ReadonlyMap<string, Named>> | undefined;
-  /** With true, only the names that are kept already stay. */
+  /** True if no further name is kept. Those that are kept already stay. */
   readonly #isUndone: boolean;
 
   constructor(delivered: KeptNames | undefined, consumer: Removals) {
