@@ -23,6 +23,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   policy: ["runtime", "logical", "hcl", "template"],
   cluster: ["runtime", "x509", "raft", "storage", "proto"],
   audit: ["runtime", "json", "os", "network", "storage", "logical"],
+  plugins: ["runtime", "json", "os", "x509", "proto", "logical"],
   ldap: ["runtime", "x509", "network", "logical"],
   secrets: ["runtime", "json", "x509", "network", "storage", "logical", "cloud", "hcl", "ldap", "template"],
   auth: ["runtime", "x509", "network", "storage", "logical", "cloud", "ldap"],
