@@ -158,6 +158,24 @@ export { type FailedOutcome, OutsideChange } from "./outside-change.ts";
 export { flatMapPaced } from "./paced.ts";
 export type { PasswordHooks } from "./password-hooks.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
+export type {
+  PluginAnswer,
+  PluginBackends,
+  PluginCall,
+  PluginCaller,
+  PluginConnection,
+  PluginEntity,
+  PluginFailure,
+  PluginGroup,
+  PluginInstance,
+  PluginLogin,
+  PluginMount,
+  PluginPaths,
+  PluginRequest,
+  PluginRows,
+  PluginSystem,
+  PluginWrapping,
+} from "./plugin-instance.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";
 export { admitsStrangers, bindsNoOwner, publicIssuerOf } from "./public-issuers.ts";
