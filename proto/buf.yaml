@@ -9,6 +9,8 @@ lint:
     - grpc
     # Kubernetes and the Secrets Store CSI driver define these.
     - kubernetes
+    # The plugins of Vault and OpenBao define these.
+    - plugins
 breaking:
   use:
     - WIRE

@@ -1,0 +1,4 @@
+/** The services of plugins. They have their own entry point because a server without plugins does not need them. */
+export { Database } from "./gen/plugins/database_pb.ts";
+export { GRPCBroker, GRPCController, GRPCStdio } from "./gen/plugins/go-plugin_pb.ts";
+export { PluginMultiplexing } from "./gen/plugins/multiplexing_pb.ts";
