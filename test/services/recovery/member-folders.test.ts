@@ -54,8 +54,11 @@ async function expectAllMomentsAt(index: number): Promise<void> {
 async function expectWhole(indexes: readonly number[]): Promise<void> {
   const applied = await cluster.appliedIndex(await cluster.leader());
   const reaches = (name: string) => Number(/\/(\d{16})-/.exec(name)?.[1]) >= applied;
-  const isWhole = () => new Set(indexes.map((index) => filesOf(index).join())).size === 1;
-  await expect.poll(() => isWhole() && filesOf(indexes[0] ?? 0).some(reaches), WAIT).toBe(true);
+  await vi.waitFor(() => {
+    const [first = [], ...others] = indexes.map(filesOf);
+    for (const files of others) expect(files).toEqual(first);
+    expect(first.some(reaches), `entry ${applied} in ${first.join(" ")}`).toBe(true);
+  }, WAIT);
 }
 
 // Each server has a working directory of its own, so one path leads to three folders.

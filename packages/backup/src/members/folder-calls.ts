@@ -38,7 +38,7 @@ export type FolderCall<Type extends CallType = CallType> = {
   [Each in Type]: Questions[Each] & {
     readonly type: Each;
     readonly place: FolderPlace;
-    /** An earlier call of this caller has not reached the member. */
+    /** The member may not know of an earlier change in one of the caller's folders. */
     readonly hasMissed?: boolean;
   };
 }[Type];

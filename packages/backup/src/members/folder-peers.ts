@@ -35,6 +35,7 @@ interface Peer {
   pending: number;
   /** One of those has taken longer than `FOLLOW_MS`. */
   isLate: boolean;
+  /** It may not know of a change here. That holds at first too, since this node may have died before it told of one. */
   hasMissed: boolean;
 }
 
@@ -63,7 +64,15 @@ export class FolderPeers {
 
   /** Has all members follow a change, and waits briefly for them. Never rejects. */
   async tell(call: FolderCall<"copy" | "remove">): Promise<void> {
-    await Promise.all((await this.others()).map((nodeId) => this.#tellOne(nodeId, call)));
+    const others = await this.others();
+    for (const [nodeId, peer] of this.#peers) peer.hasMissed ||= !others.includes(nodeId);
+    await Promise.all(others.map((nodeId) => this.#tellOne(nodeId, call)));
+  }
+
+  /** Tells each of `others` that has missed a change of that, without waiting for the next change. Never rejects. */
+  async remind(others: readonly number[], place: FolderPlace): Promise<void> {
+    const behind = others.filter((nodeId) => this.#peer(nodeId).hasMissed && this.#peer(nodeId).pending === 0);
+    await Promise.all(behind.map((nodeId) => this.#tellOne(nodeId, { type: "folders", place })));
   }
 
   /** The names in a member's folder that sort after `after`, ascending. Throws like `ask`. */
@@ -136,7 +145,7 @@ export class FolderPeers {
   }
 
   #peer(nodeId: number): Peer {
-    const fresh = { restsUntilMs: Number.NEGATIVE_INFINITY, pending: 0, isLate: false, hasMissed: false };
+    const fresh = { restsUntilMs: Number.NEGATIVE_INFINITY, pending: 0, isLate: false, hasMissed: true };
     return this.#peers.getOrInsert(nodeId, fresh);
   }
 }

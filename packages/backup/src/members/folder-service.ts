@@ -45,9 +45,12 @@ export class FolderService {
         return { own, copier: new FolderCopier(root, { ...this.#parts, own }) };
       });
     }
-    if (roots.length === 0) return;
-    const others = await this.#parts.peers.others();
-    await Promise.all(this.#served.values().map(({ copier }) => copier.tick(others)));
+    const [root] = roots;
+    if (root === undefined) return;
+    const { peers } = this.#parts;
+    const others = await peers.others();
+    const comparisons = this.#served.values().map(({ copier }) => copier.tick(others));
+    await Promise.all([...comparisons, peers.remind(others, { root, path: [] })]);
   }
 
   /** Throws `BackupStoreError`. */
@@ -58,7 +61,7 @@ export class FolderService {
     if (served === undefined || !("name" in call ? isSharedFile(place, call.name) : isSharedPath(place.path)))
       throw new BackupStoreError("this is no file or folder of a backup schedule");
     const { own, copier } = served;
-    if (call.hasMissed) copier.catchUpWith(callerId);
+    if (call.hasMissed) for (const each of this.#served.values()) each.copier.catchUpWith(callerId);
     switch (call.type) {
       case "list":
         return encodeMessage({ files: await own.list(place, call.prefix) });

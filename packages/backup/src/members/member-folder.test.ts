@@ -67,7 +67,8 @@ async function threeMembers({ isShared = false } = {}) {
     const running = all.filter(({ state }) => state === "up");
     await Promise.all(running.map(({ service, root }) => service.keep([root])));
   };
-  await tick();
+  // The members start to serve, tell each other so, and compare their folders.
+  for (let round = 0; round < 3; round++) await tick();
   for (const { calls } of all) calls.length = 0;
   return { all: all as [Member, Member, Member], time, tick };
 }
@@ -150,6 +151,35 @@ describe("the folders of three members", () => {
     await a.segment("2");
     await tick();
     expect(c.files).toEqual(a.files);
+  });
+
+  it("make up for a missed call that no other follows", async () => {
+    const { all, tick } = await threeMembers();
+    const [a, , c] = all;
+    // Only the writer sees that the member is away, as happens during an election.
+    c.state = "down";
+    await a.segment("1");
+    c.state = "up";
+    for (const afterMs of [1000, 1000]) await tick(afterMs);
+    expect(c.files).toEqual(a.files);
+  });
+
+  it("all have a file, or none has, wherever its writer loses the lead", async () => {
+    const { all } = await threeMembers();
+    const log = all[0].store.folder(LOG);
+    // The signal is aborted at its n-th use, until a write succeeds.
+    for (let n = 1, hasFailed = true; hasFailed; n++) {
+      const lead = new AbortController();
+      let uses = 0;
+      lead.signal.throwIfAborted = () => {
+        if (++uses === n) lead.abort();
+        AbortSignal.prototype.throwIfAborted.call(lead.signal);
+      };
+      await log.write(String(n), chunksOf(Buffer.from("entries")), lead.signal).catch(() => {});
+      hasFailed = lead.signal.aborted;
+      await expect.poll(() => new Set(all.map(({ files }) => files.join())).size).toBe(1);
+    }
+    expect(all[1].files).not.toEqual([]);
   });
 
   it("take no room that a node needs, and report that until there is room", async () => {

@@ -3,8 +3,9 @@
  * all others that answer. The others copy each file that is written here (`folder-copier.ts`), so one that is away takes
  * nothing with it. A folder that the members share works the same way, and nothing is copied.
  */
+import { untilAborted } from "@strongroom/runtime";
 import { type BackupStore, BackupStoreError, type StoredFile } from "../store/backup-store.ts";
-import type { FolderGuard } from "../store/folder-store.ts";
+import type { FolderGuard, FolderStore } from "../store/folder-store.ts";
 import { below, type FolderPlace, isSharedFile } from "./folder-calls.ts";
 import { type FolderPeers, unlessAway } from "./folder-peers.ts";
 import { mergeNames } from "./merge-names.ts";
@@ -18,7 +19,7 @@ export interface MemberFolderParts {
 export class MemberFolder implements BackupStore {
   readonly #place: FolderPlace;
   readonly #parts: MemberFolderParts;
-  readonly #own: BackupStore;
+  readonly #own: FolderStore;
 
   constructor(place: FolderPlace, parts: MemberFolderParts) {
     this.#place = place;
@@ -34,11 +35,8 @@ export class MemberFolder implements BackupStore {
     return new MemberFolder(below(this.#place, name), this.#parts);
   }
 
-  async write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
-    const place = this.#place;
-    const bytes = await this.#own.write(name, chunks, signal);
-    if (isSharedFile(place, name)) await this.#parts.peers.tell({ type: "copy", place, name, bytes });
-    return bytes;
+  write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
+    return untilAborted(this.#writeAndTell(name, chunks, signal), signal);
   }
 
   async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -82,6 +80,14 @@ export class MemberFolder implements BackupStore {
 
   removeUnfinished(isOurs: (name: string) => boolean, signal: AbortSignal): Promise<void> {
     return this.#own.removeUnfinished(isOurs, signal);
+  }
+
+  /** A leader that steps down aborts its write. If the file gets its name nevertheless, the next leader builds on it. */
+  async #writeAndTell(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
+    const place = this.#place;
+    const bytes = await this.#own.writeAndWait(name, chunks, signal);
+    if (isSharedFile(place, name)) await this.#parts.peers.tell({ type: "copy", place, name, bytes });
+    return bytes;
   }
 
   async #openCopy(name: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | undefined> {

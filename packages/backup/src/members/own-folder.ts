@@ -119,7 +119,7 @@ export class OwnFolder {
   }
 }
 
-export function folderStoreAt({ root, path }: FolderPlace, guard: FolderGuard): BackupStore {
+export function folderStoreAt({ root, path }: FolderPlace, guard: FolderGuard): FolderStore {
   return path.reduce((store, name) => store.folder(name), new FolderStore(root, guard));
 }
 

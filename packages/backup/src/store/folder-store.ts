@@ -55,7 +55,7 @@ export class FolderStore implements BackupStore {
   }
 
   write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
-    return untilAborted(this.#write(name, chunks, signal), signal);
+    return untilAborted(this.writeAndWait(name, chunks, signal), signal);
   }
 
   async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -106,7 +106,8 @@ export class FolderStore implements BackupStore {
     for (const name of await this.#namesWhere(isRemoved, signal)) await this.remove(name, signal);
   }
 
-  async #write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
+  /** Like `write`, but waits for the disk also after the signal. A file that has got its name then counts as written. */
+  async writeAndWait(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
     const [disk, tidy] = [this.#disk(`write ${name}`, signal), this.#disk(`write ${name}`, NEVER)];
     const path = await this.#allowed(name, signal);
     const folder = dirname(path);
@@ -129,7 +130,7 @@ export class FolderStore implements BackupStore {
     } finally {
       await tidy(() => file.close());
     }
-    await disk(async () => {
+    await tidy(async () => {
       await using directory = await open(folder, "r");
       await directory.sync();
     });
