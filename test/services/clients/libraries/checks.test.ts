@@ -8,7 +8,7 @@ import { GO_LIBRARY, go, PYTHON_LIBRARY, python, ROOT } from "./toolchains.ts";
 describe("the library for Go", { timeout: SERVICE_START_MS }, () => {
   it("passes gofmt and go vet", async () => {
     const gofmt = join((await go(["env", "GOROOT"])).trim(), "bin/gofmt");
-    const others = ["bench/libraries", "test/programs/cluster-tools"].map((folder) => join(ROOT, folder));
+    const others = ["bench/libraries", "test/programs"].map((folder) => join(ROOT, folder));
     expect(await run(gofmt, ["-l", GO_LIBRARY, ...others])).toBe("");
     expect(await go(["vet", "./..."])).toBe("");
   });
