@@ -9,6 +9,7 @@ import {
 } from "@strongroom/logical";
 import type { Descriptions } from "./descriptions.ts";
 import { code, linkTo, paragraphs, table } from "./markdown.ts";
+import { PrintedFields } from "./printed-fields.ts";
 
 export interface Endpoint {
   /** The path after `/v1/`, such as `pki/roles/{name}`. */
@@ -51,16 +52,16 @@ export const TYPES: Readonly<Record<FieldType, readonly [name: string, values: s
 };
 
 const SIZES = { small: "", medium: ", 64 KiB", large: ", 1 MiB", body: ", any size" } as const;
-/** A shorter table is repeated, since a link would save nothing. */
-const SHARED_ROWS_MIN = 6;
+const FIELD_COLUMNS = ["field", "type", "default", "description"];
 
-/** Returns a table of contents, and a section for each endpoint. */
+/** Returns a table of contents, and a section for each endpoint. What several sections share is printed in the first. */
 export function endpointSections(endpoints: readonly Endpoint[], descriptions: Descriptions): string[] {
   const contents = endpoints.map(({ path, definition }) => [
     linkTo(code(path)),
     descriptions.line(path, definition.synopsis),
   ]);
-  const firstWithFields = new Map<string, string>();
+  const firstWithBody = new Map<string, string>();
+  const printed = new PrintedFields();
   const sections = endpoints.flatMap(({ path, definition, notes }) => {
     const rows = Object.entries(definition.fields).map(([name, field]) => ({
       isInPath: path.includes(`{${name}}`),
@@ -68,16 +69,16 @@ export function endpointSections(endpoints: readonly Endpoint[], descriptions: D
     }));
     const inPath = rows.filter(({ isInPath }) => isInPath).flatMap(({ cells }) => cells);
     const others = rows.filter(({ isInPath }) => !isInPath).flatMap(({ cells }) => cells);
-    const twin = others.length < SHARED_ROWS_MIN ? undefined : firstWithFields.get(JSON.stringify(others));
-    if (twin === undefined) firstWithFields.set(JSON.stringify(others), path);
-    return [
-      `## ${code(path)}`,
+    const body = [
       ...paragraphs(definition.description || definition.synopsis),
       notes.join(" "),
       table(["method", "capability", "effect"], operationRows({ path, definition }, descriptions)),
-      table(["field", "type", "default", "description"], twin === undefined ? [...inPath, ...others] : inPath),
-      twin === undefined ? "" : `The fields outside of the path are those of ${linkTo(code(twin))}.`,
     ];
+    const heading = `## ${code(path)}`;
+    const twin = firstWithBody.getOrInsert(JSON.stringify([body, others]), path);
+    if (twin !== path) return [heading, `It works like ${linkTo(code(twin))}.`, table(FIELD_COLUMNS, inPath)];
+    const { own, references } = printed.add(path, others);
+    return [heading, ...body, table(FIELD_COLUMNS, [...inPath, ...own]), ...references];
   });
   return [table(["path", "purpose"], contents), ...sections];
 }

@@ -3,7 +3,7 @@
 import type { Backend, BackendFactory, PathDefinition } from "@strongroom/logical";
 import { BACKENDS } from "@strongroom/server/testing";
 import { TestNode } from "@strongroom/system/testing";
-import type { Descriptions } from "./descriptions.ts";
+import { Descriptions } from "./descriptions.ts";
 import { type Endpoint, endpointSections, TYPES } from "./http-endpoints.ts";
 import { code, linkTo, type Page, page, paragraphs, table } from "./markdown.ts";
 import { deletionNotes, deletionsOfEngine, deletionsOfSystem } from "./trash.ts";
@@ -68,14 +68,25 @@ export async function httpPages(descriptions: Descriptions): Promise<Page[]> {
     own("auth/token", "Auth method token", "auth/token/"),
     own("secrets/identity", "Identity", "identity/"),
   ].sort((a, b) => (a.file < b.file ? -1 : 1));
-  const pages = [...topics, ...mounted].map(({ file, title, lead, endpoints }) =>
-    page(`http/${file}.md`, { title: `${title}: HTTP API`, source: SOURCE }, [
+  const firstWithEndpoints = new Map<string, Area>();
+  const pages = [...topics, ...mounted].map((area) => {
+    const { file, title, lead, endpoints } = area;
+    const twin = firstWithEndpoints.getOrInsert(sectionsWithoutMount(endpoints), area);
+    return page(`http/${file}.md`, { title: `${title}: HTTP API`, source: SOURCE }, [
       ...lead,
       "[HTTP API](../README.md) explains requests and the types of fields, and [HTTP responses](../../responses.md) the results.",
-      ...endpointSections(endpoints, descriptions),
-    ]),
-  );
+      ...(twin === area
+        ? endpointSections(endpoints, descriptions)
+        : [`Its endpoints and fields are those of [${twin.title}](../${twin.file}.md).`]),
+    ]);
+  });
   return [indexPage(topics, mounted), systemIndexPage(topics), ...pages];
+}
+
+/** Returns a text that is equal for two types with the same endpoints, such as `jwt` and `oidc`. */
+function sectionsWithoutMount(endpoints: readonly Endpoint[]): string {
+  const relative = endpoints.map((each) => ({ ...each, path: pathOf("", each.definition) }));
+  return endpointSections(relative, new Descriptions()).join("\n");
 }
 
 function backendAreas(factory: BackendFactory): Area[] {

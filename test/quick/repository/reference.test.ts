@@ -21,6 +21,7 @@ import { pythonDeclarations } from "../../../packaging/reference/library-python.
 import { paragraphs, prose, table } from "../../../packaging/reference/markdown.ts";
 import { metricsIn } from "../../../packaging/reference/metrics.ts";
 import { OIDC_GUIDE, withRecipes } from "../../../packaging/reference/oidc-guide.ts";
+import { PrintedFields } from "../../../packaging/reference/printed-fields.ts";
 import { reference } from "../../../packaging/reference/reference.ts";
 
 describe("the reference", () => {
@@ -31,6 +32,8 @@ describe("the reference", () => {
     expect(textOf("http/secrets/kv.md")).toContain("| `cas_required` | boolean |");
     expect(textOf("http/sys.md")).toContain("[`sys/health`](sys/node.md#syshealth)");
     expect(textOf("commands.md")).toContain("| `-key-shares=N` | 5 |");
+    expect(textOf("commands.md")?.split("| Print only this field's value. |")).toHaveLength(2);
+    expect(textOf("http/auth/oidc.md")).toContain("are those of [Auth method jwt](../auth/jwt.md).");
     expect(textOf("metrics.md")).toContain("| `strongroom_responses_total` | counter | `protocol`, `status` |");
     expect(textOf("chart-values.md")).toContain("| `server.ha.replicas` | `3` |");
     expect(textOf("errors.md")).toContain("## sealed\n\nHTTP 503, gRPC `UNAVAILABLE`.");
@@ -38,6 +41,21 @@ describe("the reference", () => {
     expect(textOf("libraries/go.md")).toContain("### `KV.Put`");
     expect(textOf("libraries/python.md")).toContain("### `KV.put`");
   }, 120_000);
+});
+
+it("a table of fields refers only to rows that an earlier one has printed unchanged", () => {
+  const rows = (names: string) => [...names].map((name) => [name, "string"]);
+  const printed = new PrintedFields();
+  expect(printed.add("one", rows("abcde"))).toEqual({ own: rows("abcde"), references: [] });
+  expect(printed.add("two", [...rows("abcdwxyz"), ["e", "integer"]])).toEqual({
+    own: [...rows("wxyz"), ["e", "integer"]],
+    references: ["Fields as in [`one`](#one): a, b, c, d."],
+  });
+  expect(printed.add("three", rows("abcdewxyz")).references).toEqual([
+    "Fields as in [`one`](#one): a, b, c, d, e.",
+    "Fields as in [`two`](#two): w, x, y, z.",
+  ]);
+  expect(printed.add("few", rows("abc"))).toEqual({ own: rows("abc"), references: [] });
 });
 
 it("the guide on OIDC has the recipes of the console", () => {
