@@ -50,6 +50,7 @@ export interface DevArguments {
   readonly devTlsCertDir?: string | undefined;
   /** A file for the server's description, for test tools. */
   readonly devClusterJson?: string | undefined;
+  readonly devPluginDir?: string | undefined;
 }
 
 const DEFAULT_ADDRESS = "127.0.0.1:8200";
@@ -79,7 +80,7 @@ export async function runDevServer(args: DevArguments): Promise<number> {
       : undefined;
     const { logLevel = "warn", logFormat = "standard" } = args;
     const settings = settingsOf({ host, port, grpcPort, dataDirectory, logLevel, logFormat, certificates });
-    return await serve(settings, args, certificates?.caFile);
+    return await serve({ ...settings, pluginDirectory: args.devPluginDir }, args, certificates?.caFile);
   } finally {
     rmSync(dataDirectory, { recursive: true, force: true });
   }

@@ -32,6 +32,7 @@ import type { OpenSetting } from "./open-setting.ts";
 import type { Operation } from "./operation.ts";
 import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
 import type { PasswordHooks } from "./password-hooks.ts";
+import type { PluginUse } from "./plugin.ts";
 import type { PrepareContext } from "./prepare.ts";
 import type { ImportState, JsonObject, LogicalRequest, MountInfo, RequestContext } from "./request.ts";
 import type { LogicalResponse, NeedResponse } from "./response.ts";
@@ -370,6 +371,8 @@ export interface Backend {
   release?(): void;
   /** Names the objects in other systems that rows own and no lease ends. It may stop once it has more than `limit`. */
   leftBehind?(storage: LogicalStorage, limit: number): Promise<readonly string[]>;
+  /** Names the database plugins of the catalog that the mount's rows need. Their entries cannot be deleted. */
+  pluginsInUse?(storage: LogicalStorage): Promise<readonly PluginUse[]>;
   /** Returns the names that an auth method has locked out after too many failed logins, ascending. */
   lockedNames?(context: RequestContext): Promise<readonly string[]>;
   /** Unlocks a name. No error if it was not locked out. */
@@ -387,6 +390,8 @@ export interface BackendFactory {
   readonly aliases?: ReadonlyMap<string, ReadonlyMap<string, string>>;
   /** Returns the CAs that a mount signs with or trusts, for `sys/expiring`. */
   authorities?(storage: LogicalStorage, nowMs: number): readonly Authority[] | Promise<readonly Authority[]>;
+  /** The names of the engine's own drivers, which the catalog lists as built-in database plugins. */
+  readonly drivers?: readonly string[];
   /** Set by an engine that issues certificates. */
   readonly revoker?: Revoker;
   /** Adds the secrets of a mount that reach its maximum age. Returns false if it has not examined all of them. */

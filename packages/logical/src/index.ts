@@ -158,6 +158,14 @@ export { type FailedOutcome, OutsideChange } from "./outside-change.ts";
 export { flatMapPaced } from "./paced.ts";
 export type { PasswordHooks } from "./password-hooks.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
+export {
+  type FindPlugin,
+  PLUGIN_TYPES,
+  type PluginEntry,
+  type PluginType,
+  type PluginUse,
+  type RegisteredPlugin,
+} from "./plugin.ts";
 export type {
   PluginAnswer,
   PluginBackends,

@@ -1,6 +1,7 @@
 import type { Pacer } from "@strongroom/storage";
 import type { SecretChange } from "./change.ts";
 import type { ChangeLog } from "./change-log.ts";
+import type { FindPlugin } from "./plugin.ts";
 
 /**
  * An engine's view of storage: paths below its own mount, inside one transaction that may run again. A handler must be
@@ -41,10 +42,12 @@ export interface LogicalStorage {
   announce?(changes: readonly SecretChange[], nowMs: number): void;
   /** Absent unless the engine declares `changeLog`, and the transaction may write. */
   readonly log?: ChangeLog | undefined;
+  /** Absent unless the engine declares `pluginsInUse`. */
+  readonly findPlugin?: FindPlugin | undefined;
 }
 
 /** The part of storage that reads single rows. */
-export type RowReader = Pick<LogicalStorage, "get" | "decoded">;
+export type RowReader = Pick<LogicalStorage, "get" | "decoded" | "findPlugin">;
 
 export interface ListOptions {
   readonly after?: string;

@@ -22,6 +22,7 @@ export const VERSION_OF = {
   folderReports: 13,
   ownAliases: 13,
   pathPatterns: 13,
+  plugins: 13,
   promotions: 13,
   proposers: 13,
   protections: 13,

@@ -67,7 +67,6 @@ import { mountPath } from "./mounts/mount.ts";
 import { mountTunePath } from "./mounts/mount-tune.ts";
 import { mountsPath } from "./mounts/mounts.ts";
 import { movePlanPath } from "./mounts/move-plan.ts";
-import { reloadBackendPath } from "./mounts/reload-backend.ts";
 import { remountPath, remountStatusPath } from "./mounts/remount.ts";
 import { namespaceLockPaths } from "./namespaces/api-lock.ts";
 import { namespacePath } from "./namespaces/namespace.ts";
@@ -90,6 +89,10 @@ import { stepDownPath } from "./node/step-down.ts";
 import { versionHistoryPath } from "./node/version-history.ts";
 import { offboardPaths } from "./offboard/offboard.ts";
 import { openApiPath } from "./openapi.ts";
+import { catalogEntryPath } from "./plugins/catalog-entry.ts";
+import { catalogPath, catalogTypePath } from "./plugins/catalog-list.ts";
+import { pinPaths } from "./plugins/pins.ts";
+import { reloadPluginPaths } from "./plugins/reload.ts";
 import { capabilitiesPaths } from "./policies/capabilities.ts";
 import { internalUiResultantAclPath } from "./policies/internal-ui-resultant-acl.ts";
 import { policiesAclPath, policyPath } from "./policies/policies-acl.ts";
@@ -212,6 +215,9 @@ const SYSTEM_PATHS = [
   raftAutopilotStatePath,
   raftReadLeasesPath,
   planPath,
+  catalogEntryPath,
+  catalogTypePath,
+  pinPaths,
   raftBootstrapPaths,
   raftConfigurationPath,
   raftDemotePath,
@@ -286,7 +292,8 @@ const NAMESPACE_PATHS = [
   policiesPasswordPath,
   policyPath,
   randomPaths,
-  reloadBackendPath,
+  catalogPath,
+  reloadPluginPaths,
   remountPath,
   remountStatusPath,
   rewrapPath,

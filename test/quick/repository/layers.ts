@@ -188,6 +188,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "token",
     "wrapping",
     "mounts",
+    "plugins",
     "namespaces",
     "trash",
     "offboard",

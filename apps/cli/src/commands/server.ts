@@ -74,6 +74,11 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       value: "FILE",
       help: "Write the development server's address, CA file and root token to this file.",
     },
+    "dev-plugin-dir": {
+      kind: "string",
+      value: "DIRECTORY",
+      help: "The development server's plugin_directory. Register its programs with plugin register.",
+    },
     "exit-on-core-shutdown": {
       kind: "switch",
       hasNoEffect: true,
@@ -102,6 +107,7 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       devTls: flags["dev-tls"],
       devTlsCertDir: flags["dev-tls-cert-dir"],
       devClusterJson: flags["dev-cluster-json"],
+      devPluginDir: flags["dev-plugin-dir"],
       logFormat: flags["log-format"] ?? fromEnvironment(environment, "LOG_FORMAT"),
       devRootTokenId: flags["dev-root-token-id"] ?? fromEnvironment(environment, "DEV_ROOT_TOKEN_ID"),
       devListenAddress: flags["dev-listen-address"] ?? fromEnvironment(environment, "DEV_LISTEN_ADDRESS"),

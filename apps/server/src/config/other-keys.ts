@@ -12,7 +12,8 @@ type KeyNotes = Readonly<Record<string, string>>;
 
 const METRICS = "Prometheus reads metrics at /v1/sys/metrics";
 const STDERR = "the server logs to standard error; systemd or a container runtime keeps and rotates that";
-const NO_PLUGINS = "there are no plugins";
+const PLUGIN_FILES = "put the program into plugin_directory, and run `strongroom plugin register`";
+const PLUGIN_HASH = "the hash of a plugin is checked at each of its starts";
 const ALL_NODES_SERVE = "every unsealed node serves requests";
 const SAFE_TLS = "Node's defaults apply, which allow only ciphers and groups that are considered safe";
 const AUTOPILOT = "autopilot checks the members several times a second";
@@ -50,13 +51,12 @@ export const OTHER_KEYS: Readonly<Record<"ignored" | "refused", Readonly<Record<
       log_rotate_bytes: STDERR,
       log_rotate_duration: STDERR,
       log_rotate_max_files: STDERR,
-      plugin_auto_download: NO_PLUGINS,
-      plugin_auto_register: NO_PLUGINS,
-      plugin_directory: NO_PLUGINS,
-      plugin_download_behavior: NO_PLUGINS,
-      plugin_file_permissions: NO_PLUGINS,
-      plugin_file_uid: NO_PLUGINS,
-      plugin_tmpdir: NO_PLUGINS,
+      plugin_auto_download: PLUGIN_FILES,
+      plugin_auto_register: PLUGIN_FILES,
+      plugin_download_behavior: PLUGIN_FILES,
+      plugin_file_permissions: PLUGIN_HASH,
+      plugin_file_uid: PLUGIN_HASH,
+      plugin_tmpdir: "each plugin gets a private temporary directory",
       post_unseal_trace_directory: "there are no traces",
       raw_storage_endpoint: "there is none",
       reporting: "nothing is reported",
@@ -103,7 +103,7 @@ export const OTHER_KEYS: Readonly<Record<"ignored" | "refused", Readonly<Record<
       administrative_namespace_path: "only the root namespace manages the cluster",
       entropy: "keys come only from the operating system's random number generator",
       kms_library: 'name the library of an HSM in seal "pkcs11"',
-      plugin: NO_PLUGINS,
+      plugin: PLUGIN_FILES,
       replication: "clusters do not replicate each other",
       sentinel: "there are only ACL policies",
     },

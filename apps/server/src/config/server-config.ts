@@ -74,6 +74,8 @@ export interface ServerConfig {
   readonly logLevel: LogLevel;
   readonly logFormat: "standard" | "json";
   readonly pidFile: string | undefined;
+  /** The directory with the programs of plugins. */
+  readonly pluginDirectory: string | undefined;
   readonly ui: boolean;
   readonly defaultLeaseTtlSeconds: number;
   readonly maxLeaseTtlSeconds: number;
@@ -161,6 +163,7 @@ function serverConfigOf(trees: readonly HclObject[], overrides: ConfigOverrides)
     logLevel: readLogLevel(reader),
     logFormat: reader.choice("log_format", ["standard", "json"]) ?? "standard",
     pidFile: reader.string("pid_file"),
+    pluginDirectory: reader.string("plugin_directory") || undefined,
     ui: reader.boolean("ui") ?? false,
     defaultLeaseTtlSeconds: seconds(reader.durationMs("default_lease_ttl")) ?? VAULT_LEASE_TTL_SECONDS,
     maxLeaseTtlSeconds: seconds(reader.durationMs("max_lease_ttl")) ?? VAULT_LEASE_TTL_SECONDS,

@@ -130,6 +130,8 @@ export class WorkerHost {
         configuration: () => sanitizedSettings(settings),
         runningRequests: () => census.collect(),
         ...serveSurveys({ cluster, allMetrics: parts.allMetrics, hostInfo: host }),
+        faultOfProgram: async (program) =>
+          (await import("@strongroom/os/plugin-program")).faultOfProgram(settings.pluginDirectory, program),
         reload: parts.reload,
       },
       backups,

@@ -64,6 +64,7 @@ export interface NodeSettings {
   readonly logFormat: LogFormat;
   readonly leaseTtls: { readonly defaultLeaseTtlSeconds: number; readonly maxLeaseTtlSeconds: number };
   readonly userLockout: LockoutDefaults;
+  readonly pluginDirectory?: string | undefined;
   readonly configuredAuditDevices: readonly ConfiguredAuditDevice[];
   /** The requests with which this node sets up a new cluster; empty if it does not. */
   readonly initialRequests?: readonly InitialRequest[];
@@ -148,6 +149,7 @@ export function resolveSettings(
       maxLeaseTtlSeconds: config.maxLeaseTtlSeconds,
     },
     userLockout: config.userLockout,
+    pluginDirectory: config.pluginDirectory,
     configuredAuditDevices: config.auditDevices,
     initialRequests:
       foundsCluster(config, apiAddress) && config.storage.restore === undefined ? config.initialRequests : [],

@@ -22,6 +22,7 @@ export function sanitizedSettings(settings: NodeSettings): JsonMembers {
     })),
     log_level: settings.logLevel,
     log_format: settings.logFormat,
+    plugin_directory: settings.pluginDirectory ?? "",
     enable_ui: settings.ui === true,
     workers: settings.workers,
     listeners: settings.listeners.map(listenerBody),

@@ -25,6 +25,15 @@ export {
   type SealableNamespace,
 } from "./namespace.ts";
 export { folderPages } from "./pages.ts";
+export {
+  findPlugin,
+  listPlugins,
+  readPlugin,
+  type StoredPlugin,
+  type StoredVersion,
+  writePlugin,
+} from "./plugin-rows.ts";
+export { canonicalVersion, compareVersions } from "./plugin-version.ts";
 export { readLocally } from "./read-locally.ts";
 export {
   findRehearsal,

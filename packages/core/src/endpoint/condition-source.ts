@@ -19,6 +19,12 @@ export interface ConditionSource {
   readonly namespaced?: true;
   /** Runs for each list and each scrape, so it must read few rows while nothing is wrong. If it throws, its kinds are unknown. */
   search?(survey: ConditionSurvey): void | Promise<void>;
-  /** Compares an unsealed node's own state with what the rows ask of it, and returns states of the scope `node`. */
-  ofNode?(tx: Survey["tx"], threads: readonly MetricsSnapshot[]): readonly ConditionState[];
+  /**
+   * Compares an unsealed node's own state with what the rows ask of it, and returns states of the scope `node`. The transaction ends
+   * when it returns, so it reads all rows before it waits.
+   */
+  ofNode?(
+    tx: Survey["tx"],
+    threads: readonly MetricsSnapshot[],
+  ): readonly ConditionState[] | Promise<readonly ConditionState[]>;
 }

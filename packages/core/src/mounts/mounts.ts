@@ -7,6 +7,7 @@ import type { Barrier, BarrierView, DecodedRow, ViewCaches } from "@strongroom/b
 import type { IssuedCredential, LoginRole } from "@strongroom/logical";
 import {
   type BackendFactory,
+  type FindPlugin,
   invalid,
   type LogicalStorage,
   type MountInfo,
@@ -27,6 +28,7 @@ import {
   raiseEpochs,
 } from "../common/epochs.ts";
 import { inNamespace, type Namespace, namespaceOf, ownedBy, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { findPlugin } from "../common/plugin-rows.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
@@ -370,6 +372,10 @@ export class Mounts {
       mount.scope,
       onWrite === undefined ? this.#caches : { ...this.#caches, onWrite },
     );
+    if (mount.backend.pluginsInUse !== undefined) {
+      const find: FindPlugin = (type, name, version) => findPlugin(this.#barrier, tx, type, name, version);
+      Object.assign(view, { findPlugin: find });
+    }
     if (mount.backend.watchable === undefined) return view;
     const announce: LogicalStorage["announce"] = (changes, nowMs) =>
       this.recordings.record(tx, mount.entry.uuid, changes, nowMs);

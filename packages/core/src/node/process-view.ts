@@ -1,4 +1,5 @@
 /** Core's view of the process around it, for the endpoints that describe a node. `apps/server` implements it. */
+import type { PluginEntry } from "@strongroom/logical";
 import type { JsonMembers } from "../request/request.ts";
 import type { RunningRequest } from "../request/running-requests.ts";
 
@@ -27,6 +28,11 @@ export interface ProcessView {
   readonly vitalsOf?: (nodeId: number) => Promise<JsonMembers | undefined>;
   /** Answers the members' question of that name with `own`, as JSON. The result asks one member, as `vitalsOf` does. */
   readonly survey?: <T>(name: string, own: () => Promise<T>) => (nodeId: number) => Promise<T | undefined>;
+  /**
+   * Returns the reason why this node cannot run the program of a plugin, or undefined if it can. The hash of a file is remembered
+   * until the file changes.
+   */
+  faultOfProgram(program: Pick<PluginEntry, "command" | "sha256">): Promise<string | undefined>;
   /** False if new settings cannot be used. The node then keeps the old ones and logs the reason. */
   reload(subsystem: Subsystem): Promise<boolean>;
 }

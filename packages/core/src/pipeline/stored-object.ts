@@ -243,6 +243,7 @@ function readOnly(storage: LogicalStorage, watch?: Watch): LogicalStorage {
     decoded: (path, decode) => storage.decoded(watched(path), decode),
     list: (prefix, options) => storage.list(prefix, options),
     pacer: storage.pacer,
+    findPlugin: storage.findPlugin,
     put: notAllowed,
     delete: notAllowed,
   };

@@ -17,6 +17,7 @@ export class RowJournal implements Trashing {
     this.#ignored = ignored;
     this.storage = {
       pacer: rows.pacer,
+      findPlugin: rows.findPlugin,
       get seesUncommitted() {
         return rows.seesUncommitted === true;
       },

@@ -6,6 +6,7 @@ import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB, schedule
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { RETIRED } from "./connection-account.ts";
 import { Connections } from "./connections.ts";
+import { PLUGINS } from "./drivers/index.ts";
 import { currentPassword, EXPOSED_PASSWORD } from "./exposed-password.ts";
 import { connectionOf, extendUser, MOVED_USERS, renewGrant, revokeUser, usernameOf } from "./leased-user.ts";
 import { pathConfig, pathConfigList } from "./path-config.ts";
@@ -18,7 +19,12 @@ import { pathStaticRoleList, pathStaticRoles } from "./path-static-roles.ts";
 import { rootRotationJob } from "./root-rotation.ts";
 import { staticRoleJob } from "./static-rotation.ts";
 
-export const databaseFactory: BackendFactory = { type: "database", category: "secret", create: createBackend };
+export const databaseFactory: BackendFactory = {
+  type: "database",
+  category: "secret",
+  drivers: PLUGINS,
+  create: createBackend,
+};
 
 function createBackend(): Backend {
   const connections = new Connections();

@@ -3,9 +3,9 @@ import type { MissingOperations } from "@strongroom/logical";
 
 export const MISSING_IN_SYS: readonly MissingOperations[] = [
   {
-    paths: ["plugins/catalog", "plugins/pins", "plugins/runtimes", "plugins/reload/+/+"],
-    feature: "plugins",
-    instead: "Engines, auth methods and database drivers are built in: enable one by its type.",
+    paths: ["plugins/runtimes"],
+    feature: "plugins in containers",
+    instead: "Put the program into plugin_directory, and register it at sys/plugins/catalog.",
   },
   {
     paths: ["pprof"],

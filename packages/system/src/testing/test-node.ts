@@ -16,6 +16,7 @@ import {
   type PasswordHasher,
   type RawJson,
 } from "@strongroom/logical";
+import { faultOfProgram } from "@strongroom/os/plugin-program";
 import { MetricsRegistry, present, SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
@@ -127,6 +128,7 @@ export interface TestNodeOptions {
   /** The share of an owner in the shared audit stream (default: no limit). */
   readonly auditShareBytes?: number;
   readonly kdf?: PasswordHasher;
+  readonly pluginDirectory?: string;
   readonly auditDevices?: AuditDevicesView;
   readonly backups?: CoreDependencies["backups"];
   /** False for a node that stands for one with a disk, and so needs backups (default true). */
@@ -249,6 +251,7 @@ export class TestNode {
         reload: async () => true,
         hostInfo: async () => ({}),
         configuration: () => ({}),
+        faultOfProgram: (program) => faultOfProgram(options.pluginDirectory, program),
         runningRequests: async () => this.core.runningRequests(),
       },
       auditDevices: options.auditDevices ?? { statuses: () => [], probe: async () => undefined },
