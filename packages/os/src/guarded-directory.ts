@@ -18,6 +18,8 @@ const NODE_GUARD = `process.stdin.resume().on("close", () =>
 export interface GuardedDirectory {
   readonly path: string;
   remove(): void;
+  /** Works like `remove`, and waits for the guard. A thread that ends before it would leave a zombie. */
+  close(): Promise<void>;
 }
 
 /** Creates a directory that only this user can read. Throws errors of the file system. */
@@ -29,12 +31,19 @@ export function guardedDirectory(prefix: string, place?: DirectoryPlace): Guarde
   // Without a shell only `remove` deletes the files.
   guard.on("error", () => {}).unref();
   (guard.stdin as Socket | null)?.unref();
+  const guardEnded = new Promise<void>((resolve) => guard.once("close", () => resolve()));
   const remove = (): void => {
     // The guard tries again when this process has ended, and with it all that may have kept a file open.
     const isRemoved = orUndefined(() => rmSync(path, { recursive: true, force: true }) ?? true);
     if (isRemoved) guard.stdin?.end();
   };
-  return { path, remove };
+  const close = (): Promise<void> => {
+    remove();
+    guard.ref();
+    guard.stdin?.end();
+    return guardEnded;
+  };
+  return { path, remove, close };
 }
 
 /**

@@ -89,6 +89,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "hcl",
     "cluster",
     "audit",
+    "plugins",
     "secrets",
     "auth",
     "client",

@@ -17,6 +17,7 @@ import {
 } from "@strongroom/cluster";
 import { Budgets, Core, type CoreDependencies, defaultBudgetLimits, type JsonMembers } from "@strongroom/core";
 import { asError, readBuild, VERSION } from "@strongroom/runtime";
+import { nodeRandom } from "@strongroom/runtime/node";
 import { LevelTable } from "@strongroom/storage";
 import { ENDPOINTS } from "@strongroom/system";
 import { allBackends } from "../backends.ts";
@@ -34,6 +35,7 @@ import { LogClosing } from "../wiring/log-closing.ts";
 import { NodeAuditMembers } from "../wiring/node-audit-members.ts";
 import { NodeBackupHost } from "../wiring/node-backup-host.ts";
 import { NodeClusterView } from "../wiring/node-cluster-view.ts";
+import { NodePlugins } from "../wiring/node-plugins.ts";
 import { nodeWorkerCalls } from "../wiring/node-worker-calls.ts";
 import { RequestCensus } from "../wiring/request-census.ts";
 import { sanitizedSettings } from "../wiring/sanitized-settings.ts";
@@ -119,6 +121,7 @@ export class WorkerHost {
     const setBackMs = (): number => archiver?.setBackMs ?? 0;
     const auditMembers = new NodeAuditMembers({ ...node, budgets, disk: audit.disk, setBackMs });
     const host = (): Promise<JsonMembers> => hostInfo(settings.dataDirectory, clock);
+    const plugins = new NodePlugins({ ...parts, random: nodeRandom, directory: settings.pluginDirectory });
     const dependencies: CoreDependencies = {
       store,
       barrier,
@@ -186,6 +189,7 @@ export class WorkerHost {
     closers.push(
       () => keyServices.close(),
       () => core.close(),
+      () => plugins.close(),
       () => auditMembers.close(),
       () => census.close(),
       () => passwords.close(),

@@ -1,0 +1,34 @@
+/** The plugins of one worker. Their package is loaded at the first use, so a server without plugins has none of it. */
+import { SealedError } from "@strongroom/barrier";
+import type { PluginParts, PluginRuntime } from "@strongroom/plugins";
+
+interface Loaded {
+  readonly library: typeof import("@strongroom/plugins");
+  readonly runtime: PluginRuntime;
+}
+
+export class NodePlugins {
+  readonly #parts: PluginParts;
+  #loaded: Promise<Loaded> | undefined;
+  #isClosed = false;
+
+  constructor(parts: PluginParts) {
+    this.#parts = parts;
+  }
+
+  /** Throws `SealedError` once the worker ends. */
+  async load(): Promise<Loaded> {
+    if (this.#isClosed) throw new SealedError();
+    this.#loaded ??= import("@strongroom/plugins").then((library) => ({
+      library,
+      runtime: new library.PluginRuntime(this.#parts),
+    }));
+    return this.#loaded;
+  }
+
+  /** Ends all processes. A worker must wait for this, because no other thread collects their exit status. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await (await this.#loaded)?.runtime.close();
+  }
+}
