@@ -89,7 +89,7 @@ export const CONNECTION_FLAGS = {
   mfa: {
     kind: "string",
     value: "METHOD:PASSCODE",
-    help: "Second factor, sent as the header X-Vault-MFA. This server does not use it.",
+    help: "Second factor of a login, sent as the header X-Vault-MFA.",
     variable: "VAULT_MFA",
   },
   "policy-override": {
