@@ -106,8 +106,10 @@ export type PluginCall =
   | { readonly kind: "request"; readonly request: PluginRequest }
   /** Answered by `existence`. */
   | { readonly kind: "exists"; readonly request: PluginRequest }
-  /** Answered by `name`: the user of a login, for lockouts, or its role, for quotas. */
-  | { readonly kind: "alias-lookahead" | "resolve-role"; readonly request: PluginRequest }
+  /** Answered by `name`: the user of a login, for lockouts. */
+  | { readonly kind: "alias-lookahead"; readonly request: PluginRequest }
+  /** Answered by `name`: the role of a login, for quotas. */
+  | { readonly kind: "resolve-role"; readonly request: PluginRequest }
   /** Answered by `data` with `help`, `see_also` and `openapi`. The empty path describes the whole mount. */
   | { readonly kind: "help"; readonly path: string }
   /** Answered by `data` with a lease, which replaces the stored one. */
@@ -171,11 +173,17 @@ interface Extras {
 }
 
 export type PluginAnswer =
-  /** `data` is the text of a JSON object, also for a list. A lease's `internal` is `{ internalData, data }`, two such texts. */
+  /** `data` is the text of a JSON object, also for a list. A lease's `internal` has two such texts, `internalData` and `data`. */
   | ({ readonly kind: "data"; readonly data: string; readonly lease?: LeaseGrant } & Extras)
   | ({ readonly kind: "auth"; readonly login: PluginLogin; readonly data?: string } & Extras)
-  /** `body` is in base64. */
-  | ({ readonly kind: "raw"; readonly status: number; readonly contentType?: string; readonly body: string } & Extras)
+  /** `body` is in base64. The client receives `protocolHeaders` without any tuning. */
+  | ({
+      readonly kind: "raw";
+      readonly status: number;
+      readonly contentType?: string;
+      readonly body: string;
+      readonly protocolHeaders?: Texts;
+    } & Extras)
   | ({ readonly kind: "redirect"; readonly location: string } & Extras)
   | ({ readonly kind: "empty" | "not-found" } & Extras)
   /** `exists` is absent if the path has no existence check. A write is then an update. */

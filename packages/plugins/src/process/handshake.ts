@@ -11,7 +11,7 @@ const DATABASE = { cookie: { VAULT_DATABASE_PLUGIN: "926a0820-aea2-be28-51d6-83c
 const PROTOCOLS = { secret: BACKEND, auth: BACKEND, database: DATABASE } as const satisfies Record<PluginType, unknown>;
 
 /** The release of Vault whose host this one resembles. Some plugins choose their features by it. */
-const VAULT_VERSION = "2.0.1";
+export const VAULT_VERSION = "2.0.1";
 
 interface Surroundings {
   /** The private folder for the sockets. */

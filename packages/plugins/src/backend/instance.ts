@@ -1,0 +1,161 @@
+/** Keeps one mount of a plugin running: sets it up again after each failure, and turns failures into answers. */
+import type {
+  PluginAnswer,
+  PluginCall,
+  PluginFailure,
+  PluginInstance,
+  PluginMount,
+  PluginPaths,
+} from "@strongroom/logical";
+import { asError, backoffMs, LogicalError, MINUTE_MS, sleep, untilAborted } from "@strongroom/runtime";
+import { PluginError } from "../process/plugin-error.ts";
+import type { PluginRuntime } from "../process/plugin-runtime.ts";
+import { InvalidAnswer } from "./checks.ts";
+import type { ProcessShare } from "./process-pool.ts";
+import { Session } from "./session.ts";
+
+const PAUSE = { minMs: 250, maxMs: MINUTE_MS };
+
+/**
+ * A deadlocked plugin still passes its health check. It counts as hanging after this many timeouts without an answer
+ * between them. Calls that waited at the same time count once, because one slow system delays them all.
+ */
+const TIMEOUTS_OF_A_HANG = 3;
+
+/** Only these run the handlers in which a plugin takes its locks. */
+const SHOWS_LIFE: ReadonlySet<PluginCall["kind"]> = new Set(["request", "renew", "revoke", "renew-login"]);
+
+type State = { readonly session: Session } | { readonly session?: undefined; readonly reason: string };
+
+export class Instance implements PluginInstance {
+  specialPaths: PluginPaths = { sudo: [], unauthenticated: [] };
+  readonly #name: string;
+  readonly #share: ProcessShare;
+  readonly #mount: PluginMount;
+  readonly #runtime: PluginRuntime;
+  readonly #ending = new AbortController();
+  #state: State;
+  #life: Promise<void> = Promise.resolve();
+  #timeouts = 0;
+
+  constructor(name: string, share: ProcessShare, mount: PluginMount, runtime: PluginRuntime) {
+    this.#name = name;
+    this.#share = share;
+    this.#mount = mount;
+    this.#runtime = runtime;
+    this.#state = { reason: `the plugin ${name} is starting` };
+  }
+
+  /** If this rejects, nothing is left running. */
+  async start(onEnd: () => void): Promise<void> {
+    const opening = this.#open();
+    this.#life = opening
+      .then((session) => this.#keepRunning(session), ignore)
+      .finally(() => this.#share.release())
+      .finally(onEnd);
+    try {
+      await opening;
+    } catch (error) {
+      await this.#life;
+      throw error;
+    }
+  }
+
+  async call(call: PluginCall, timeoutMs: number): Promise<PluginAnswer> {
+    const state = this.#state;
+    if (state.session === undefined) return notRunning(state.reason);
+    const timeoutsBefore = this.#timeouts;
+    try {
+      const answer = await state.session.call(call, timeoutMs);
+      if (SHOWS_LIFE.has(call.kind)) this.#timeouts = 0;
+      return answer;
+    } catch (error) {
+      const isNewTimeout =
+        error instanceof PluginError && error.reason === "timed_out" && this.#timeouts === timeoutsBefore;
+      if (isNewTimeout && ++this.#timeouts === TIMEOUTS_OF_A_HANG)
+        state.session.process.kill("its calls do not return");
+      return this.#failureOf(error);
+    }
+  }
+
+  end(): Promise<void> {
+    this.#state = { reason: `the plugin ${this.#name} no longer serves this mount here` };
+    this.#ending.abort(new LogicalError("external_error", this.#state.reason));
+    return this.#life;
+  }
+
+  async #open(): Promise<Session> {
+    const { signal } = this.#ending;
+    const session = new Session(await this.#share.current(signal), this.#mount, this.#runtime);
+    try {
+      this.specialPaths = await session.open(signal);
+      signal.throwIfAborted();
+    } catch (error) {
+      await session.close();
+      throw error;
+    }
+    this.#timeouts = 0;
+    this.#state = { session };
+    return session;
+  }
+
+  async #keepRunning(first: Session): Promise<void> {
+    let session: Session | undefined = first;
+    while (session !== undefined) {
+      const failure = await untilAborted(session.process.ended, this.#ending.signal).catch(ignore);
+      if (failure !== undefined) this.#state = { reason: failure.message };
+      // The next setup must read what the last one has written.
+      await session.close();
+      session = await this.#reopen();
+    }
+  }
+
+  /** Returns undefined once the instance has ended. */
+  async #reopen(): Promise<Session | undefined> {
+    const { signal } = this.#ending;
+    const { parts } = this.#runtime;
+    for (let failures = 0; !signal.aborted; ) {
+      try {
+        return await this.#open();
+      } catch (error) {
+        if (signal.aborted) break;
+        const { message } = asError(error);
+        this.#state = { reason: message };
+        // The supervisor sets and reports the pauses of the process. Ours are for a mount that the process refuses.
+        let pauseMs = error instanceof PluginError ? error.retryAfterMs : undefined;
+        if (pauseMs === undefined) {
+          pauseMs = backoffMs(parts, { ...PAUSE, failures: failures++ });
+          parts.logger.warn("a plugin's mount could not be set up again", {
+            mount: this.#mount.accessor,
+            error: message,
+          });
+        }
+        await sleep(parts.timers, pauseMs, signal);
+      }
+    }
+    return undefined;
+  }
+
+  #failureOf(error: unknown): PluginFailure {
+    if (error instanceof PluginError) {
+      return error.outcome === "not-done" ? notRunning(error.message) : unknownOutcome(error.message);
+    }
+    if (error instanceof InvalidAnswer) {
+      return unknownOutcome(`the answer of the plugin ${this.#name} is invalid: ${error.message}`);
+    }
+    this.#runtime.parts.logger.error("a call to a plugin has failed", { plugin: this.#name, error: asError(error) });
+    return unknownOutcome(`the call to the plugin ${this.#name} has failed. The server's log has the reason`);
+  }
+}
+
+function notRunning(message: string): PluginFailure {
+  return { kind: "error", reason: "not-running", status: 503, message };
+}
+
+function unknownOutcome(message: string): PluginFailure {
+  return { kind: "error", reason: "unknown-outcome", status: 500, message };
+}
+
+function ignore(): undefined {
+  return undefined;
+}
