@@ -70,9 +70,9 @@ describe("the shell session", () => {
     for (const [address, start] of Object.entries(SERVICES).filter(([each]) => script.includes(each))) {
       const service = await start(page);
       onTestFinished(async () => {
-        // Disabling a mount revokes its leases, which needs the service.
+        // Disabling a mount revokes its leases, which needs the service. PostgreSQL stops only when its clients have gone.
         try {
-          if (server === shared) await reset(server);
+          await (server === shared ? reset(server) : server.close());
         } finally {
           await service.stop();
         }
