@@ -37,13 +37,14 @@ const WITH_SERVICES = [
 export const SLOW: string[] = [
   "access/oidc-providers",
   "clients/{frameworks,libraries/scenarios}",
-  "cluster/{distance,operator-guides}",
-  "console/{access,ceremony,changing-state,engines,people,secrets-in-a-team,setup,start,written-forms}",
+  "cluster/{distance,on-call,operator-guides}",
+  "console/{access,ceremony,changing-state,cluster,engines,people,secrets-in-a-team,setup,sharing,start,written-forms}",
   "engines/{acme,links,mongodb-cassandra}",
   "kubernetes/{move,sealed-secrets,takeover}",
-  "recovery/{backups,damaged-data,recover}",
+  "recovery/{backups,damaged-data,destroy,read-back,recover}",
   "seal/{ceremony-crash,seal-migration}",
-  "transfer/{complete-applications,complete-snapshot,cut-over,from-vault,import,rehearsal,transfer-options}",
+  "transfer/{complete-applications,complete-keys,complete-snapshot,cut-over,from-vault,history,import}",
+  "transfer/{rehearsal,terraform,transfer-options}",
 ].map((names) => `test/services/${names}.test.ts`);
 
 const ON_PODS = "test/long/pods/*.test.ts";
