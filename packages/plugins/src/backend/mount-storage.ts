@@ -2,7 +2,7 @@
 import type { PluginRows } from "@strongroom/logical";
 import type { Storage } from "@strongroom/proto/plugins";
 import { asError, compareBytes, type Logger, LogicalError, NO_BYTES, utf8 } from "@strongroom/runtime";
-import type { Handlers } from "./handlers.ts";
+import type { Handlers } from "../process/callback-server.ts";
 
 const CLOSED = "the mount no longer runs here";
 

@@ -2,10 +2,10 @@
 import type { PluginAnswer, PluginCall, PluginMount, PluginPaths } from "@strongroom/logical";
 import { Backend, Events, Observations, Storage, SystemView } from "@strongroom/proto/plugins";
 import { asError, type Logger, LogicalError, randomUuid } from "@strongroom/runtime";
+import { routesOf } from "../process/callback-server.ts";
 import type { PluginProcess } from "../process/plugin-process.ts";
 import type { PluginRuntime } from "../process/plugin-runtime.ts";
 import { answerOf, existenceOf } from "./answer.ts";
-import { addService } from "./handlers.ts";
 import { MountStorage } from "./mount-storage.ts";
 import { ERROR_TYPE } from "./refusal.ts";
 import { requestOf } from "./request.ts";
@@ -46,12 +46,12 @@ export class Session {
   async open(signal: AbortSignal): Promise<PluginPaths> {
     const { process } = this;
     const { kind, options: config, backendUuid, system } = this.#mount;
-    const socket = await process.serve((server) => {
-      addService(server, Storage, this.#storage.handlers);
-      addService(server, SystemView, systemView(system));
-      addService(server, Events, { sendEvent: () => ({}) });
-      addService(server, Observations, { recordObservation: () => ({}) });
-    });
+    const socket = await process.serve([
+      ...routesOf(Storage, this.#storage.handlers),
+      ...routesOf(SystemView, systemView(system)),
+      ...routesOf(Events, { sendEvent: () => ({}) }),
+      ...routesOf(Observations, { recordObservation: () => ({}) }),
+    ]);
     this.#socket = socket;
     const options = { multiplexId: this.#multiplexId, timeoutMs: SETUP_MS, signal };
     signal.throwIfAborted();

@@ -2,10 +2,10 @@
 import { invalid, type PluginSystem } from "@strongroom/logical";
 import { timestampFromMs } from "@strongroom/proto";
 import type { SystemView } from "@strongroom/proto/plugins";
+import type { Handlers } from "../process/callback-server.ts";
 import { VAULT_VERSION } from "../process/handshake.ts";
 import { InvalidAnswer, objectIn } from "./checks.ts";
 import { nanosecondsOf, secondsOf } from "./durations.ts";
-import type { Handlers } from "./handlers.ts";
 
 const no = () => ({ value: false });
 

@@ -1,46 +1,30 @@
 /** The connections between the host and one process of a plugin. Each side trusts only the certificate of the other. */
 import { join } from "node:path";
-import { create, type DescMethod, type MessageShape } from "@bufbuild/protobuf";
-import {
-  type ClientDuplexStream,
-  type ClientReadableStream,
-  credentials,
-  Metadata,
-  Server,
-  ServerCredentials,
-  type ServiceError,
-  status,
-} from "@grpc/grpc-js";
-import { GrpcClient, Health, methodDefinition } from "@strongroom/proto";
+import { connect, type SecureContextOptions } from "node:tls";
+import { create, type DescMethod, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import { type ClientDuplexStream, type ClientReadableStream, credentials, status } from "@grpc/grpc-js";
+import { GrpcClient, Health, methodDefinition, methodName } from "@strongroom/proto";
 import { GRPCBroker, GRPCController, GRPCStdio } from "@strongroom/proto/plugins";
-import { MIB } from "@strongroom/runtime";
+import { NO_BYTES, type Timers } from "@strongroom/runtime";
+import { CallbackServer, type Route } from "./callback-server.ts";
+import type { CallFailure } from "./grpc-wire.ts";
 import type { Handshake } from "./handshake.ts";
 import { PEER_NAME } from "./host-identity.ts";
 import type { RunningProgram } from "./running-program.ts";
-
-/** The limit of a plugin's answer, and of its call to the host. */
-export const MAX_MESSAGE_BYTES: number = 32 * MIB;
+import { type CallOptions, UnaryClient } from "./unary-client.ts";
 
 const HEALTH_LIMIT_MS = 10_000;
 /** Any other status is an answer, such as that of a plugin without the service for health. */
 const NO_ANSWER = [status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.CANCELLED, status.INTERNAL];
 
-const COMMON_OPTIONS = { "grpc.max_receive_message_length": MAX_MESSAGE_BYTES, "grpc.enable_channelz": 0 };
-const CLIENT_OPTIONS = {
-  ...COMMON_OPTIONS,
+const STREAM_OPTIONS = {
+  "grpc.enable_channelz": 0,
   "grpc.ssl_target_name_override": PEER_NAME,
   "grpc.default_authority": PEER_NAME,
   "grpc.enable_retries": 0,
   "grpc.enable_http_proxy": 0,
   "grpc.use_local_subchannel_pool": 1,
 };
-
-export interface CallOptions {
-  /** The instance, in a process that serves several. */
-  readonly multiplexId?: string | undefined;
-  readonly timeoutMs: number;
-  readonly signal?: AbortSignal | undefined;
-}
 
 export interface CallbackSocket {
   /** The number by which the plugin finds the socket. It forgets the number after five seconds. */
@@ -53,23 +37,33 @@ type Printed = MessageShape<typeof GRPCStdio.method.streamStdio.output>;
 
 export class PluginChannel {
   readonly #program: RunningProgram;
-  readonly #pluginCertificate: Buffer;
-  readonly #client: GrpcClient;
+  readonly #tls: SecureContextOptions;
+  readonly #calls: UnaryClient;
+  /** The two streams have their own connection, so a flood of output delays no call. */
+  readonly #streams: GrpcClient;
   readonly #printed: ClientReadableStream<Printed>;
-  readonly #servers = new Set<Server>();
+  readonly #servers = new Set<CallbackServer>();
   #broker: ClientDuplexStream<Offer, Offer> | undefined;
   #lastBrokerId = 0;
   #isClosed = false;
 
-  constructor(program: RunningProgram, { socket, certificate }: Handshake) {
+  constructor(program: RunningProgram, { socket, certificate }: Handshake, timers: Timers) {
     const { key, certificate: own } = program.identity;
     this.#program = program;
-    this.#pluginCertificate = Buffer.from(certificate);
-    const tls = credentials.createSsl(this.#pluginCertificate, Buffer.from(key), Buffer.from(own));
-    this.#client = new GrpcClient(`unix:${socket}`, tls, CLIENT_OPTIONS);
+    this.#tls = { ca: certificate, key, cert: own };
+    const target = {
+      ...this.#tls,
+      path: socket,
+      servername: PEER_NAME,
+      ALPNProtocols: ["h2"],
+      rejectUnauthorized: true,
+    };
+    this.#calls = new UnaryClient(() => connect(target), timers);
+    const tls = credentials.createSsl(Buffer.from(certificate), Buffer.from(key), Buffer.from(own));
+    this.#streams = new GrpcClient(`unix:${socket}`, tls, STREAM_OPTIONS);
     const method = GRPCStdio.method.streamStdio;
     const { path, requestSerialize, responseDeserialize } = methodDefinition(method);
-    this.#printed = this.#client.raw.makeServerStreamRequest(
+    this.#printed = this.#streams.raw.makeServerStreamRequest(
       path,
       requestSerialize,
       responseDeserialize,
@@ -78,60 +72,35 @@ export class PluginChannel {
     program.output.drain(this.#printed, ({ data }: Printed) => data);
   }
 
-  /** Makes one call with an encoded message, and returns the encoded answer. Rejects with grpc-js's `ServiceError`. */
-  call(method: DescMethod, request: Buffer, { multiplexId, timeoutMs, signal }: CallOptions): Promise<Buffer> {
-    const metadata = new Metadata();
-    if (multiplexId !== undefined) metadata.set("multiplex_id", multiplexId);
-    return new Promise((resolve, reject) => {
-      const cancel = (): void => call.cancel();
-      const call = this.#client.raw.makeUnaryRequest<Buffer, Buffer>(
-        `/${method.parent.typeName}/${method.name}`,
-        (bytes) => bytes,
-        (bytes) => bytes,
-        request,
-        metadata,
-        // grpc-js compares the deadline with the system's clock.
-        { deadline: Date.now() + timeoutMs },
-        (error, answer = Buffer.alloc(0)) => {
-          signal?.removeEventListener("abort", cancel);
-          if (error === null) resolve(answer);
-          else reject(error);
-        },
-      );
-      signal?.addEventListener("abort", cancel);
-    });
+  /** Makes one call with an encoded message, and returns the encoded answer. Rejects with `CallFailure`. */
+  call(method: DescMethod, request: Uint8Array, options: CallOptions): Promise<Buffer> {
+    return this.#calls.call(`/${methodName(method)}`, request, options);
   }
 
   /** Whether the process still answers at all. */
-  async isAnswering(): Promise<boolean> {
-    if (this.#isClosed) return false;
-    const options = { deadline: Date.now() + HEALTH_LIMIT_MS };
-    return this.#client.unary(Health.method.check, { service: "plugin" }, new Metadata(), options).then(
+  isAnswering(): Promise<boolean> {
+    const { check } = Health.method;
+    const request = toBinary(check.input, create(check.input, { service: "plugin" }));
+    return this.call(check, request, { timeoutMs: HEALTH_LIMIT_MS }).then(
       () => true,
-      (error: ServiceError) => !NO_ANSWER.includes(error.code),
+      (error: CallFailure) => !NO_ANSWER.includes(error.code),
     );
   }
 
   /** Asks the process to end. Only its exit shows whether it does. */
   askToEnd(timeoutMs: number): void {
-    this.call(GRPCController.method.shutdown, Buffer.alloc(0), { timeoutMs }).catch(() => {});
+    this.call(GRPCController.method.shutdown, NO_BYTES, { timeoutMs }).catch(() => {});
   }
 
   /** Opens a socket for calls of the plugin, and tells the plugin. Throws an `Error` if that fails. */
-  async serve(addServices: (server: Server) => void): Promise<CallbackSocket> {
-    const { folder, identity } = this.#program;
+  async serve(routes: readonly Route[]): Promise<CallbackSocket> {
     const brokerId = ++this.#lastBrokerId;
-    const address = join(folder, `host-${brokerId}.sock`);
-    const pair = { private_key: Buffer.from(identity.key), cert_chain: Buffer.from(identity.certificate) };
-    const tls = ServerCredentials.createSsl(this.#pluginCertificate, [pair], true);
-    const server = new Server(COMMON_OPTIONS);
+    const address = join(this.#program.folder, `host-${brokerId}.sock`);
+    const server = new CallbackServer(this.#tls, routes);
     const close = (): void => {
-      if (this.#servers.delete(server)) server.forceShutdown();
+      if (this.#servers.delete(server)) server.close();
     };
-    addServices(server);
-    await new Promise<void>((resolve, reject) => {
-      server.bindAsync(`unix:${address}`, tls, (error) => (error === null ? resolve() : reject(error)));
-    });
+    await server.listen(address);
     this.#servers.add(server);
     if (this.#isClosed) {
       close();
@@ -144,16 +113,17 @@ export class PluginChannel {
 
   close(): void {
     this.#isClosed = true;
-    for (const server of this.#servers) server.forceShutdown();
+    for (const server of this.#servers) server.close();
     this.#servers.clear();
     this.#broker?.cancel();
     this.#printed.cancel();
-    this.#client.close();
+    this.#calls.close();
+    this.#streams.close();
   }
 
   #openBroker(): ClientDuplexStream<Offer, Offer> {
     const { path, requestSerialize, responseDeserialize } = methodDefinition(GRPCBroker.method.startStream);
-    const stream = this.#client.raw.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+    const stream = this.#streams.raw.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     // The host uses no socket that a plugin offers. A lost stream fails the call that names a new socket.
     stream.on("error", () => {}).resume();
     return stream;

@@ -7,18 +7,21 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from "@bufbuild/protobuf";
-import { type Server, type ServiceError, type StatusObject, status } from "@grpc/grpc-js";
+import { status } from "@grpc/grpc-js";
 import type { PluginEntry } from "@strongroom/logical";
-import { methodDefinition } from "@strongroom/proto";
+import { serialize } from "@strongroom/proto";
 import { PluginMultiplexing } from "@strongroom/proto/plugins";
 import { asError, orUndefined, sleep, untilAborted } from "@strongroom/runtime";
+import type { Route } from "./callback-server.ts";
+import { type CallFailure, MAX_MESSAGE_BYTES } from "./grpc-wire.ts";
 import { parseHandshake } from "./handshake.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
-import { type CallbackSocket, type CallOptions, MAX_MESSAGE_BYTES, PluginChannel } from "./plugin-channel.ts";
+import { type CallbackSocket, PluginChannel } from "./plugin-channel.ts";
 import { notRunning, PluginError, type PluginFailure } from "./plugin-error.ts";
 import { type PluginMetrics, pluginMetrics } from "./plugin-metrics.ts";
 import type { PluginRuntime } from "./plugin-runtime.ts";
 import { RunningProgram } from "./running-program.ts";
+import type { CallOptions } from "./unary-client.ts";
 
 const START_LIMIT_MS = 20_000;
 const STOP_LIMIT_MS = 2000;
@@ -68,7 +71,12 @@ export class PluginProcess {
     try {
       const line = await handshakeOf(running, runtime, signal);
       const handshake = parseHandshake(line, { type: program.type, folder: running.folder });
-      process = new PluginProcess(program, runtime, running, new PluginChannel(running, handshake));
+      process = new PluginProcess(
+        program,
+        runtime,
+        running,
+        new PluginChannel(running, handshake, runtime.parts.timers),
+      );
       process.#isMultiplexed = await process.#askMultiplexing(signal);
       signal.throwIfAborted();
       running.logger.info("a plugin has started", { version: program.version });
@@ -123,7 +131,7 @@ export class PluginProcess {
     if (!this.isRunning) throw notRunning(this.program, { reason: "ended", happened: "is not running" });
     if (options.signal?.aborted) throw notRunning(this.program, { reason: "timed_out", happened: "was not called" });
     const { clock } = this.#runtime.parts;
-    const encoded = methodDefinition<I, O>(method).requestSerialize(create<I>(method.input, request));
+    const encoded = serialize(method.input, create<I>(method.input, request));
     const startMs = clock.monotonicMs();
     let answer: Buffer;
     try {
@@ -131,7 +139,7 @@ export class PluginProcess {
     } catch (error) {
       // The plugin knows the deadline too, and may be first to end the call, with any status.
       const isLate = clock.monotonicMs() - startMs >= options.timeoutMs - ROUNDING_MS;
-      const { code, details } = error as ServiceError;
+      const { code, message: details } = error as CallFailure;
       throw await this.#explain({ code: isLate ? status.DEADLINE_EXCEEDED : code, details }, method, options);
     } finally {
       this.#metrics.callSeconds.observe((clock.monotonicMs() - startMs) / 1000);
@@ -143,8 +151,8 @@ export class PluginProcess {
   }
 
   /** Opens a socket on which the plugin can call the host. It closes with the process. Throws `PluginError`. */
-  serve(addServices: (server: Server) => void): Promise<CallbackSocket> {
-    return this.#channel.serve(addServices).catch((error: unknown) => {
+  serve(routes: readonly Route[]): Promise<CallbackSocket> {
+    return this.#channel.serve(routes).catch((error: unknown) => {
       const detail = asError(error).message;
       throw notRunning(this.program, { reason: "start_failed", happened: "cannot get a socket", detail });
     });
@@ -180,11 +188,11 @@ export class PluginProcess {
 
   /** A status does not say whether the plugin has sent it or is gone, so the plugin is asked. */
   async #explain(
-    { code, details }: Omit<StatusObject, "metadata">,
+    { code, details }: { readonly code: status; readonly details: string },
     method: DescMethod,
     { signal }: CallOptions,
   ): Promise<PluginError> {
-    const detail = this.secrets.quote(details ?? "", MAX_DETAIL_LENGTH);
+    const detail = this.secrets.quote(details, MAX_DETAIL_LENGTH);
     if (code === status.UNIMPLEMENTED) return this.#failed("unimplemented", `lacks the call ${method.name}`, detail);
     const checked = this.#checkHealth();
     if (code === status.DEADLINE_EXCEEDED || signal?.aborted)
