@@ -3,13 +3,18 @@ import { cpuSeconds } from "./cpu-time.ts";
 import { skippedOn } from "./suites.ts";
 
 const SLOWEST_FILES = 10;
+/** A package, an app or an area below `test/`. */
+const FOLDER = /^(?:test\/[^/]+\/[^/]+|(?:apps|packages)\/[^/]+|[^/]+)(?=\/)/;
 
 type Outcome = "passed" | "failed" | "skipped";
 
-/** Ends a run with its slowest files, its CPU time, its failed files and one plain line, `tests: N passed, N failed, N skipped`. */
+/**
+ * Ends a run with the time of each folder, its slowest files, its CPU time, its failed files and one plain line,
+ * `tests: N passed, N failed, N skipped`.
+ */
 export default class ClosingLineReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
-    if (modules.length > 1) process.stdout.write(slowestFiles(modules));
+    if (modules.length > 1) process.stdout.write(times(modules));
     if (process.platform === "linux") {
       const [cpu, clock] = [cpuSeconds(), process.uptime()].map(Math.round);
       process.stdout.write(`time: ${cpu} s of CPU with all child processes, ${clock} s on the clock\n`);
@@ -41,14 +46,21 @@ function outcomes(suite: TestModule | TestSuite, hasBrokenParent: boolean): Outc
   return isBroken && !found.includes("failed") ? [...found, "failed"] : found;
 }
 
-function slowestFiles(modules: readonly TestModule[]): string {
-  const lines = modules
-    .map((module) => {
-      const { collectDuration, duration } = module.diagnostic();
-      return { file: module.relativeModuleId, seconds: (collectDuration + duration) / 1000 };
-    })
-    .sort((a, b) => b.seconds - a.seconds)
-    .slice(0, SLOWEST_FILES)
-    .map(({ file, seconds }) => `${seconds.toFixed(1).padStart(7)} s  ${file}\n`);
-  return `slowest files:\n${lines.join("")}`;
+function times(modules: readonly TestModule[]): string {
+  const folders = slowestFirst(modules, (file) => FOLDER.exec(file)?.[0] ?? ".");
+  const files = slowestFirst(modules, (file) => file).slice(0, SLOWEST_FILES);
+  return `folders:\n${folders.join("")}slowest files:\n${files.join("")}`;
+}
+
+/** Returns a line for each group of files, with the time for which they have kept a worker. */
+function slowestFirst(modules: readonly TestModule[], groupOf: (file: string) => string): string[] {
+  const groups = new Map<string, number>();
+  for (const module of modules) {
+    const { collectDuration, duration } = module.diagnostic();
+    const group = groupOf(module.relativeModuleId);
+    groups.set(group, (groups.get(group) ?? 0) + (collectDuration + duration) / 1000);
+  }
+  return [...groups]
+    .sort(([, a], [, b]) => b - a)
+    .map(([group, seconds]) => `${seconds.toFixed(1).padStart(7)} s  ${group}\n`);
 }
