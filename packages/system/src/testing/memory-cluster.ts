@@ -21,6 +21,9 @@ import { StreamClient } from "./stream-client.ts";
 import { authOf, bodyOf, type CallOptions, TestNode, type TestNodeOptions } from "./test-node.ts";
 import { TestWorkerCalls } from "./test-worker-calls.ts";
 
+const DAY_MS = 86_400_000;
+const END_OF_LONG_TIME_MS = 600_000;
+
 export const ROLES = ["leader", "follower"] as const;
 export type Role = (typeof ROLES)[number];
 
@@ -67,6 +70,13 @@ export function openCluster(options: ClusterOptions = {}): Promise<MemoryCluster
 class YieldingTime extends VirtualTime {
   override immediate(callback: () => void): Cancel {
     return nodeTimers.immediate(callback);
+  }
+
+  /** Skips all but the end of a long time, because a node has several periodic checks a second. */
+  override advance(durationMs: number): void {
+    const skippedMs = durationMs < DAY_MS ? 0 : durationMs - END_OF_LONG_TIME_MS;
+    if (skippedMs > 0) this.skip(skippedMs);
+    super.advance(durationMs - skippedMs);
   }
 }
 
