@@ -22,10 +22,12 @@ async function expectEveryAnswer(thawed: ThawedNode, release: FrozenRelease): Pr
 }
 
 describe.each(frozenReleases())("release $version of cluster version $clusterVersion", (release) => {
-  it("gives every answer from its data directory, whose log is ahead of its table", async () => {
+  it("answers from its data directory, whose log is ahead of its table", async () => {
     const thawed = await ThawedNode.unpack(release);
     await thawed.start();
-    await expectEveryAnswer(thawed, release);
+    // The test with the dying leader asks this directory for all other answers.
+    if (release.clusterVersion === PREVIOUS_RELEASE.clusterVersion) await expectEveryAnswer(thawed, release);
+    else await checkAnswers(thawed, answersOf(release).lasting);
     await thawed.node.stop();
     expect(verifyAudit([join(thawed.node.settings.dataDirectory, "audit")]).problems).toEqual([]);
   });

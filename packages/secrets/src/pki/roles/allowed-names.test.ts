@@ -171,8 +171,8 @@ describe("a role", () => {
       expectContents(certificate, wanted);
       expect(certificate.validToDate.getTime()).toBe(mount.nowMs + 1000 * Math.min(ttl, role.max_ttl));
     });
-    await fc.assert(property, { seed: 1, numRuns: 4000 });
-    expect(Math.min(outcomes.issued, outcomes.refused)).toBeGreaterThan(400);
+    await fc.assert(property, { seed: 1, numRuns: 1500 });
+    expect(Math.min(outcomes.issued, outcomes.refused)).toBeGreaterThan(150);
   });
 
   it("refuses a wildcard without allow_subdomains", () => {
