@@ -29,7 +29,12 @@ export default defineConfig({
     sequence: { sequencer: FileOrder },
     ...filesOf(suite),
     setupFiles: ["./test/tools/vitest/before-each-file.ts"],
-    env: { ...WITHOUT_METADATA_SERVERS, NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/node") },
+    env: {
+      ...WITHOUT_METADATA_SERVERS,
+      NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/node"),
+      // A test that lists or starts the quick tests means all of them.
+      TEST_SCENARIOS: "",
+    },
     // These only end a test that hangs. Restarting a cluster takes over a minute on a busy machine.
     testTimeout: 180_000,
     hookTimeout: 180_000,

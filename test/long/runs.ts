@@ -57,7 +57,7 @@ export const RUNS: Readonly<Record<string, Run>> = {
     command: program("long/upgrade/main"),
   },
   freeze: {
-    summary: "saves data of the release COMMIT in test/releases, for npm test",
+    summary: "saves data of the release COMMIT in test/releases, for the quick tests",
     needs: "git's history",
     takes: "1 min",
     command: program("long/upgrade/freeze"),

@@ -3,7 +3,7 @@
 set -euo pipefail
 [ $# -ge 2 ] || { echo "usage: $(basename "$0") FOLDER PORT" >&2; exit 2; }
 if [ "${TEST_SUITE:-}" = quick ]; then
-  echo "npm test starts no service: move this test to test/services, or list it in test/tools/vitest/suites.ts" >&2
+  echo "A quick test starts no service: move this test to test/services, or list it in test/tools/vitest/suites.ts" >&2
   exit 2
 fi
 # Root installs the servers, and other users run them.

@@ -12,7 +12,7 @@ import { asAdministrator, type Server } from "./servers.ts";
 
 const PATIENCE = { timeoutMs: 600_000 };
 const PORTABLE_TESTS = ["packages/runtime/src/text.test.ts", "packages/hcl/src/hcl.test.ts"];
-const LINUX_TEST = "apps/cli/src/launcher.test.ts";
+const LINUX_TEST = "test/quick/repository/ci.test.ts";
 
 /** Returns the steps by their titles. The shell of `laptop` is cmd.exe. The clone has the last commit of `root`. */
 export function stepsWithNpm(

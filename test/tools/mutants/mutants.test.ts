@@ -11,7 +11,7 @@ describe("the mutants", () => {
     expect(mutate(source, edit)).not.toBe(source);
   });
 
-  it("name only test files that npm test runs", () => {
+  it("name only quick test files", () => {
     const files = testsOf("quick");
     const filters = [...new Set(MUTANTS.flatMap(testFiltersOf))];
     expect(filters.filter((filter) => !files.some((file) => file.startsWith(filter)))).toEqual([]);

@@ -1,5 +1,5 @@
 /**
- * The files of each suite. Under `test/` the folder decides. A test beside its source is quick unless it is listed here.
+ * The files of each suite. Under `test/` the folder decides. A test beside its source belongs to `npm test` unless it is listed here.
  * Without `TEST_SUITE`, vitest runs any file.
  */
 import { globSync } from "node:fs";
@@ -47,6 +47,19 @@ export const SLOW: string[] = [
   "transfer/{rehearsal,terraform,transfer-options}",
 ].map((names) => `test/services/${names}.test.ts`);
 
+/**
+ * The quick tests that `npm test` leaves out: they use whole nodes, the command line, the console or child processes.
+ * `TEST_SCENARIOS` is `skip` or `only` to run them apart.
+ */
+const SCENARIOS = [
+  "test/quick/!(linearizability|model|raft|repository|simulation|team)/**/*.test.ts",
+  "test/tools/{mutants/detectors,mutants/trial,verify/verify}.test.ts",
+  "apps/agent/src/agent.test.ts",
+  "apps/cli/src/{commands,run}/**/*.test.ts",
+  "apps/cli/src/{input/windows-shells,launcher}.test.ts",
+  "apps/server/src/{node,replay,threads,wiring}/**/*.test.ts",
+];
+
 const ON_PODS = "test/long/pods/*.test.ts";
 
 /** Returns the quick test files that a system cannot run. */
@@ -59,8 +72,14 @@ export function skippedOn(platform: NodeJS.Platform): string[] {
 /** Returns the patterns of the files of a suite. */
 export function filesOf(suite: string | undefined): { include: string[]; exclude: string[] } {
   if (suite === "pods") return { include: [ON_PODS], exclude: [] };
-  if (suite === "quick") return { include: ALL, exclude: [...WITH_SERVICES, ON_PODS, ...skippedOn(process.platform)] };
+  if (suite === "quick") return quickFiles(process.env["TEST_SCENARIOS"]);
   if (suite !== "services") return { include: ALL, exclude: [] };
   const slow = process.env["TEST_SLOW"];
   return { include: slow === "only" ? SLOW : WITH_SERVICES, exclude: slow === "skip" ? SLOW : [] };
+}
+
+function quickFiles(scenarios: string | undefined): { include: string[]; exclude: string[] } {
+  const exclude = [...WITH_SERVICES, ON_PODS, ...skippedOn(process.platform)];
+  if (scenarios === "only") return { include: SCENARIOS, exclude };
+  return { include: ALL, exclude: scenarios === "skip" ? [...exclude, ...SCENARIOS] : exclude };
 }
