@@ -184,6 +184,14 @@ export type {
   PluginSystem,
   PluginWrapping,
 } from "./plugin-instance.ts";
+export {
+  markedChild,
+  PLUGIN_ROWS,
+  pluginFolderPath,
+  pluginKeyOf,
+  pluginRowPath,
+  unmarkedChild,
+} from "./plugin-row-path.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";
 export { admitsStrangers, bindsNoOwner, publicIssuerOf } from "./public-issuers.ts";
@@ -233,6 +241,7 @@ export { checkPath, type RouteMatch, Router } from "./router.ts";
 export { JsonRow, type RowFormat } from "./rows/json-row.ts";
 export { listPath, PAGE_FIELDS, pageOf } from "./rows/list-path.ts";
 export { NamedRows } from "./rows/named-rows.ts";
+export { segmentOf } from "./rows/segment.ts";
 export { SingleRow } from "./rows/single-row.ts";
 export { isScan, scanNames } from "./scan.ts";
 export type { MountTrash, MovedEntry, MoveFinding, MovePlan, MoveQuestion } from "./secret-move.ts";

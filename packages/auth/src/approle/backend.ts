@@ -2,7 +2,7 @@
 
 import { type Backend, type BackendFactory, defineBackend, type RequestContext, refused } from "@strongroom/logical";
 import { bridged } from "@strongroom/logical/bridge";
-import { lockedNames, unlock } from "../common/lockout.ts";
+import { lockedNames, unlock } from "@strongroom/logical/lockout";
 import { movedRoleLogin, renewedBy, roleHooks } from "../common/login-roles.ts";
 import { APPLICATION_LOGINS } from "./application-logins.ts";
 import { APPROLE_BRIDGE } from "./bridge.ts";

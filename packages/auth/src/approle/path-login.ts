@@ -15,8 +15,8 @@ import {
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { Lockout } from "@strongroom/logical/lockout";
 import { Networks } from "@strongroom/runtime";
-import { Lockout } from "../common/lockout.ts";
 import { loginPath } from "../common/login-path.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
 import { endSecretId, locateSecretId } from "./imported-secret-ids.ts";

@@ -8,8 +8,8 @@ import {
   refused,
 } from "@strongroom/logical";
 import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
+import { LOCKOUT_FOLDER, unlock } from "@strongroom/logical/lockout";
 import { randomUuid, toHex } from "@strongroom/runtime";
-import { LOCKOUT_FOLDER, unlock } from "../common/lockout.ts";
 import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";
 import {
   changedRole,

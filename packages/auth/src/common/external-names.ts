@@ -23,11 +23,6 @@ export function checkExternalName(name: string | undefined, what: string): strin
   throw new LogicalError("invalid_field", `a ${what} has at most ${MAX_LENGTH} characters, and no control characters`);
 }
 
-/** The name as one segment of a row's path. `decodeURIComponent` restores it. */
-export function segmentOf(name: string): string {
-  return name.replace(/[%/\\\p{Cc}]/gu, encodeURIComponent).replace(/^\./, "%2E");
-}
-
 /** An alias of an external group may be spelled as the other system does, or in lower case. */
 export function groupAliasesOf(groups: readonly string[]): readonly string[] {
   return [...new Set(groups.flatMap((name) => [name, name.toLowerCase()]))].filter((name) => name !== "");

@@ -18,10 +18,10 @@ import {
   type TokenGrant,
   type VaultLogin,
 } from "@strongroom/logical";
+import { Lockout, lockedNames, unlock } from "@strongroom/logical/lockout";
 import { fromUtf8 } from "@strongroom/runtime";
 import { isStale } from "./config-row.ts";
 import { normalUsername } from "./external-names.ts";
-import { Lockout, lockedNames, unlock } from "./lockout.ts";
 import { passwordOf } from "./password-field.ts";
 import { withSamePolicies } from "./token-settings.ts";
 

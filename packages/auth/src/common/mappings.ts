@@ -11,8 +11,9 @@ import {
   type OperationDefinition,
   type PathDefinition,
   type RowReader,
+  segmentOf,
 } from "@strongroom/logical";
-import { checkExternalName, segmentOf } from "./external-names.ts";
+import { checkExternalName } from "./external-names.ts";
 import { loginRole, type RoleHooks } from "./login-roles.ts";
 import type { TokenSettings } from "./token-settings.ts";
 

@@ -1,6 +1,6 @@
 /** `map/teams/NAME` and `map/users/NAME`: the policies of teams and users. */
-import { definePath, listPath, type PathDefinition } from "@strongroom/logical";
-import { checkExternalName, segmentOf } from "../common/external-names.ts";
+import { definePath, listPath, type PathDefinition, segmentOf } from "@strongroom/logical";
+import { checkExternalName } from "../common/external-names.ts";
 import { type MappingKind, readMappings, writeMapping } from "../common/mappings.ts";
 
 export function mapPaths(noun: "team" | "user", kind: MappingKind): readonly PathDefinition[] {

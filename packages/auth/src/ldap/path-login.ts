@@ -9,6 +9,7 @@ import {
   type PrepareContext,
   type RowReader,
 } from "@strongroom/logical";
+import { Lockout } from "@strongroom/logical/lockout";
 import { canonicalUsername, groupAliasesOf } from "../common/external-names.ts";
 import {
   type Credentials,
@@ -17,7 +18,6 @@ import {
   type PasswordLogin,
   passwordLogin,
 } from "../common/external-password.ts";
-import { Lockout } from "../common/lockout.ts";
 import { loginPath } from "../common/login-path.ts";
 import { readMappings } from "../common/mappings.ts";
 import { PASSWORD_FIELD } from "../common/password-field.ts";

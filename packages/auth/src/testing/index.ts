@@ -1,5 +1,5 @@
 /** The helpers and internals that the tests under `test/` use. */
-export { DEFAULT_LOCKOUT, Lockout, lockedNames, unlock } from "../common/lockout.ts";
+export { DEFAULT_LOCKOUT, Lockout, lockedNames, unlock } from "@strongroom/logical/lockout";
 export { roleHooks } from "../common/login-roles.ts";
 export { givenHash, PASSWORD_FIELD, passwordOf } from "../common/password-field.ts";
 export {

@@ -1,7 +1,7 @@
 /** The userpass auth method: users with passwords, which are stored as slow hashes. */
 import { type Backend, type BackendFactory, defineBackend, refused } from "@strongroom/logical";
 import { bridged } from "@strongroom/logical/bridge";
-import { lockedNames, unlock } from "../common/lockout.ts";
+import { lockedNames, unlock } from "@strongroom/logical/lockout";
 import { roleHooks } from "../common/login-roles.ts";
 import { grantOf, withSamePolicies } from "../common/token-settings.ts";
 import { USERPASS_BRIDGE } from "./bridge.ts";

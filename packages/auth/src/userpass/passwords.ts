@@ -9,7 +9,7 @@ import {
   type PasswordHooks,
   refused,
 } from "@strongroom/logical";
-import { Lockout, unlock } from "../common/lockout.ts";
+import { Lockout, unlock } from "@strongroom/logical/lockout";
 import { nameOf } from "../common/names.ts";
 import { passwordOf } from "../common/password-field.ts";
 import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";

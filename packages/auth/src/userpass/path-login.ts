@@ -12,7 +12,7 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
-import { Lockout } from "../common/lockout.ts";
+import { Lockout } from "@strongroom/logical/lockout";
 import { loginPath } from "../common/login-path.ts";
 import { nameOf } from "../common/names.ts";
 import { PASSWORD_FIELD, passwordOf } from "../common/password-field.ts";

@@ -11,7 +11,7 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
-import { LOCKOUT_FOLDER, unlock } from "../common/lockout.ts";
+import { LOCKOUT_FOLDER, unlock } from "@strongroom/logical/lockout";
 import { nameOf } from "../common/names.ts";
 import { PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
 import { changedSettings, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";

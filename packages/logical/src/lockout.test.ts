@@ -1,6 +1,6 @@
-import { testContext } from "@strongroom/logical/testing";
 import { describe, expect, it } from "vitest";
 import { Lockout, lockedNames } from "./lockout.ts";
+import { testContext } from "./testing/index.ts";
 
 describe("a flood of unconfirmed names", () => {
   it("fills a fixed number of rows, and neither locks nor unlocks another name", async () => {

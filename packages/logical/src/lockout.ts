@@ -5,15 +5,12 @@
  * of rows, in which the latest names each have a count of their own.
  */
 import { createHash } from "node:crypto";
-import {
-  flatMapPaced,
-  JsonRow,
-  LogicalError,
-  type LogicalStorage,
-  type RequestContext,
-  type UserLockout,
-} from "@strongroom/logical";
-import { segmentOf } from "./external-names.ts";
+import { LogicalError } from "@strongroom/runtime";
+import { flatMapPaced } from "./paced.ts";
+import type { RequestContext, UserLockout } from "./request.ts";
+import { JsonRow } from "./rows/json-row.ts";
+import { segmentOf } from "./rows/segment.ts";
+import type { LogicalStorage } from "./storage.ts";
 
 interface Failures {
   readonly name: string;
