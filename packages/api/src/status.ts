@@ -163,11 +163,12 @@ export function wireStatus(error: unknown): WireStatus {
   const message = rule.named === true ? `${error.code}: ${error.message}` : error.message;
   const { subcode = error.code === "permission_denied" ? "denied" : undefined } = error as { subcode?: string };
   if (subcode === "provider_busy") return { code: error.code, subcode, http: 503, grpc: unavailable, text: message };
+  const { httpStatus } = error as { httpStatus?: number };
   return {
     code: error.code,
     ...(subcode && { subcode }),
-    http: rule.http,
-    grpc: rule.grpc,
+    http: httpStatus ?? rule.http,
+    grpc: httpStatus === 503 ? unavailable : rule.grpc,
     text: rule.text ?? message,
   };
 }

@@ -56,6 +56,9 @@ import { TrashedNamespaces } from "./namespaces/trashed-namespaces.ts";
 import { VolatileSecrets } from "./namespaces/volatile-secrets.ts";
 import { keyRotation } from "./node/key-rotation.ts";
 import { VersionRecorder } from "./node/version-history.ts";
+import { pluginFactory } from "./plugins/plugin-backend.ts";
+import { PluginCalls } from "./plugins/plugin-calls.ts";
+import { PluginHost } from "./plugins/plugin-host.ts";
 import { PasswordPolicyStore } from "./policies/password-policy-store.ts";
 import { PolicyStore } from "./policies/policy-store.ts";
 import { LeaseQuotas } from "./quotas/lease-quotas.ts";
@@ -92,8 +95,15 @@ export function createServices(
   const jobs = new JobRows(barrier, keys);
   const planner = new JobPlanner(jobs, () => store.logTimeMs());
   const { leaseTtls, userLockout } = dependencies;
-  const mounts = new Mounts(barrier, backends, leaseTtls, userLockout, keys, planner, (tx, mount) =>
-    changes.logOf(tx, mount),
+  const mounts = new Mounts(
+    barrier,
+    backends,
+    leaseTtls,
+    userLockout,
+    keys,
+    planner,
+    (tx, mount) => changes.logOf(tx, mount),
+    (entry, plugin) => pluginFactory(entry, plugin, () => services.plugins),
   );
   const identityRows = new IdentityRows(keys, (tx, scope) => planner.watcher(tx, scope, identityJobs));
   const identities = new Identities(
@@ -253,8 +263,13 @@ export function createServices(
       return owner === undefined || !keys.isOpen(owner);
     });
   };
+  const wrapper = new ResponseWrapper({ keys, tokens, namespaces });
+  const links = dependencies.plugins;
+  const host = links?.host && new PluginHost({ ...dependencies, ...shared, keys, wrapper, hosting: links.host });
+  if (host !== undefined) background.register(host);
   const services: CoreServices = {
     ...shared,
+    plugins: new PluginCalls({ ...dependencies, links, host }),
     namespaceSeals: seals,
     namespaceRekeys: new NamespaceRekeys({ ...sealParts, seals }),
     volatileSecrets: secrets,
@@ -265,7 +280,7 @@ export function createServices(
     shares,
     jobs,
     standing,
-    wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
+    wrapper,
     changes,
     gatekeeper: endpoints.gatekeeper,
     idempotency: new Idempotency(dependencies),

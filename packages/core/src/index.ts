@@ -33,6 +33,7 @@ export type { ClusterSummary, ClusterView, JoinTokenOptions } from "./node/clust
 export { type HttpsAuthority, readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.ts";
 export { freshMemberUnsealSettings, type MemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export type { NodeLogs } from "./node/node-logs.ts";
+export type { PluginLinks } from "./node/plugin-links.ts";
 export type { ListenerReport, ProcessView, Subsystem } from "./node/process-view.ts";
 export { replaceSeal } from "./node/replace-seal.ts";
 export type { InitializeOptions, SealGate, SealStatus, StaticKeyStatus } from "./node/seal-gate.ts";

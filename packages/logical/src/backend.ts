@@ -311,6 +311,11 @@ export interface Backend {
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**
+   * Replaces `renew` for an engine that must ask another process. It runs before the transaction of the renewal, once the
+   * client's right is checked.
+   */
+  renewOutside?(context: Pick<PrepareContext, "mount" | "deadlineMs">, lease: HeldLease): Promise<LeaseGrant>;
+  /**
    * Undoes the effect of a lease, outside of any transaction. Called again after a
    * crash or a failure, so an effect that is already undone is no error.
    */

@@ -44,6 +44,8 @@ export interface LogicalErrorOptions {
   readonly retryAfterMs?: number;
   /** The message without the words of another system. A login gets only this, and the node logs the rest. */
   readonly summary?: string;
+  /** Replaces the status of the code, for an error of a plugin. */
+  readonly httpStatus?: number;
 }
 
 export class LogicalError extends StrongroomError {
@@ -54,6 +56,7 @@ export class LogicalError extends StrongroomError {
   declare readonly subcode?: string;
   declare readonly retryAfterMs?: number;
   declare readonly summary?: string;
+  declare readonly httpStatus?: number;
 
   constructor(code: LogicalErrorCode, message: string, options: LogicalErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -63,6 +66,7 @@ export class LogicalError extends StrongroomError {
     if (options.exactText !== undefined) this.exactText = options.exactText;
     if (options.subcode !== undefined) this.subcode = options.subcode;
     if (options.retryAfterMs !== undefined) this.retryAfterMs = options.retryAfterMs;
+    if (options.httpStatus !== undefined) this.httpStatus = options.httpStatus;
     if (options.summary !== undefined) this.summary = options.summary;
   }
 }

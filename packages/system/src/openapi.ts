@@ -14,8 +14,12 @@ import {
   type SystemPath,
 } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX, isAuthMount, type MountEntry } from "@strongroom/core/mounts";
+import { pluginPaths } from "@strongroom/core/plugins";
 import { type FieldSchemas, type JsonValue, openApiDocument, openApiPaths } from "@strongroom/logical";
 import { visibleMounts } from "./mounts/internal-ui-mounts.ts";
+
+/** A plugin that does not answer in this time is left out. */
+const PLUGINS_LIMIT_MS = 2_000;
 
 const FIELDS = {
   context: {
@@ -33,15 +37,15 @@ const FIELDS = {
 } as const satisfies FieldSchemas;
 
 export function openApiPath(
-  services: Pick<CoreServices, "dependencies" | "mounts" | "policies" | "tokens">,
+  services: Pick<CoreServices, "dependencies" | "mounts" | "plugins" | "policies" | "tokens">,
   systems: () => readonly SystemBackend[],
 ): SystemPath {
   const { version } = services.dependencies;
   const show: SystemOperation<typeof FIELDS, SystemContext> = {
     summary: "Show the API as an OpenAPI document.",
-    handler: (context, fields) => {
+    handler: async (context, fields) => {
       const generic = fields.get("generic_mount_paths");
-      const paths = describedPaths(services, context, { generic, systems: systems() });
+      const paths = await describedPaths(services, context, { generic, systems: systems() });
       return { kind: "data", data: openApiDocument(version, paths) };
     },
   };
@@ -58,28 +62,34 @@ export function openApiPath(
   });
 }
 
-function describedPaths(
-  services: Pick<CoreServices, "mounts" | "policies" | "tokens">,
+async function describedPaths(
+  services: Pick<CoreServices, "dependencies" | "mounts" | "plugins" | "policies" | "tokens">,
   context: SystemContext,
   { generic, systems }: { readonly generic: boolean; readonly systems: readonly SystemBackend[] },
-): ReadonlyMap<string, JsonValue> {
+): Promise<ReadonlyMap<string, JsonValue>> {
   const table = services.mounts.table(context.transaction, "read");
   const inRoot = namespaceOf(context.transaction) === ROOT_NAMESPACE;
   const seen = visibleMounts(services, context);
   const paths = new Map<string, JsonValue>();
-  for (const entry of [...seen.secret, ...seen.auth]) {
+  const entries = [...seen.secret, ...seen.auth];
+  const deadlineMs = Math.min(context.request.deadlineMs, services.dependencies.clock.monotonicMs() + PLUGINS_LIMIT_MS);
+  const ofPlugins = await Promise.all(
+    entries.map(async ({ plugin, uuid }) => plugin && pluginPaths(services.plugins, uuid, { deadlineMs })),
+  );
+  for (const [index, entry] of entries.entries()) {
     const system = systems.find(({ mount }) => mount.path === entry.path);
     const backend = system?.backend ?? table.byPath.get(entry.path)?.backend;
     if (backend === undefined) continue;
     const path = generic && system === undefined ? genericPath(entry) : entry.path;
     const described =
-      system === undefined
+      ofPlugins[index]?.map(([below, item]) => [`/${path}${below}`, item] as const) ??
+      (system === undefined
         ? openApiPaths(backend.paths, { path })
         : openApiPaths(
             backend.paths.filter((definition) => inRoot || system.declaration(definition).namespaced),
             { path },
             (definition) => accessOf(system.declaration(definition)),
-          );
+          ));
     for (const [at, item] of described) paths.set(at, path === entry.path ? item : withMountParameter(item, entry));
   }
   return paths;

@@ -155,6 +155,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "trash",
     "standing",
     "wrapping",
+    "plugins",
     "import",
     "streams",
     "expiring",

@@ -37,6 +37,7 @@ import { NodeBackupHost } from "../wiring/node-backup-host.ts";
 import { NodeClusterView } from "../wiring/node-cluster-view.ts";
 import { NodePlugins } from "../wiring/node-plugins.ts";
 import { nodeWorkerCalls } from "../wiring/node-worker-calls.ts";
+import { pluginLinks } from "../wiring/plugin-links.ts";
 import { RequestCensus } from "../wiring/request-census.ts";
 import { sanitizedSettings } from "../wiring/sanitized-settings.ts";
 import { initializeItself, watchRecoveryKey } from "../wiring/self-initialization.ts";
@@ -128,6 +129,7 @@ export class WorkerHost {
       seal,
       cluster: new NodeClusterView(node),
       workers: nodeWorkerCalls({ cluster, nodeId: store.nodeId, index: parts.index, workers: settings.workers }),
+      plugins: pluginLinks({ cluster, store, plugins, index: parts.index }),
       process: {
         hostInfo: host,
         configuration: () => sanitizedSettings(settings),

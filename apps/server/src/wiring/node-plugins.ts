@@ -1,6 +1,9 @@
 /** The plugins of one worker. Their package is loaded at the first use, so a server without plugins has none of it. */
 import { SealedError } from "@strongroom/barrier";
+import type { PluginBackends, PluginEntry } from "@strongroom/logical";
 import type { PluginParts, PluginRuntime } from "@strongroom/plugins";
+
+type Backends = PluginBackends<PluginEntry>;
 
 interface Loaded {
   readonly library: typeof import("@strongroom/plugins");
@@ -10,6 +13,7 @@ interface Loaded {
 export class NodePlugins {
   readonly #parts: PluginParts;
   #loaded: Promise<Loaded> | undefined;
+  #backends: Backends | undefined;
   #isClosed = false;
 
   constructor(parts: PluginParts) {
@@ -26,9 +30,17 @@ export class NodePlugins {
     return this.#loaded;
   }
 
+  /** Returns what runs secrets engines and logins. Throws like `load`. */
+  async backends(): Promise<Backends> {
+    const { library, runtime } = await this.load();
+    this.#backends ??= library.pluginBackends(runtime);
+    return this.#backends;
+  }
+
   /** Ends all processes. A worker must wait for this, because no other thread collects their exit status. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    await this.#backends?.close();
     await (await this.#loaded)?.runtime.close();
   }
 }

@@ -57,7 +57,8 @@ const COMMON_OPTIONS: ServerOptions = {
 const MEMBER_OPTIONS: ServerOptions = {
   ...COMMON_OPTIONS,
   "grpc.max_receive_message_length": MAX_CONTROL_BYTES,
-  "grpc.max_concurrent_streams": 256,
+  // Calls to a plugin that hangs must leave room for all others.
+  "grpc.max_concurrent_streams": 16_384,
 };
 const STRANGER_OPTIONS: ServerOptions = {
   ...COMMON_OPTIONS,

@@ -56,3 +56,8 @@ function compareIdentifiers(a: string, b: string): number {
 function compareTexts(a: string, b: string): number {
   return Number(a > b) - Number(a < b);
 }
+
+/** True for a version that Vault's clients take for a built-in one. */
+export function isBuiltInVersion(version: string): boolean {
+  return version.split("+")[1]?.split(".").includes("builtin") === true;
+}

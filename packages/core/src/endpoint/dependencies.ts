@@ -13,6 +13,7 @@ import type { AuditMembers } from "../node/audit-members.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
 import type { NodeLogs } from "../node/node-logs.ts";
+import type { PluginLinks } from "../node/plugin-links.ts";
 import type { ProcessView } from "../node/process-view.ts";
 import type { SealGate } from "../node/seal-gate.ts";
 import type { WorkerCalls } from "../node/worker-calls.ts";
@@ -30,6 +31,8 @@ export interface CoreDependencies extends RuntimeParts {
   readonly seal: SealGate;
   readonly cluster: ClusterView;
   readonly workers: WorkerCalls;
+  /** Absent in a process that runs no plugins. */
+  readonly plugins?: PluginLinks | undefined;
   readonly backups: BackupHost;
   readonly process: ProcessView;
   readonly backends: readonly BackendFactory[];

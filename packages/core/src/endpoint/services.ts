@@ -23,6 +23,7 @@ import type { NamespaceSeals } from "../namespaces/namespace-seals.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { TrashedNamespaces } from "../namespaces/trashed-namespaces.ts";
 import type { VolatileSecrets } from "../namespaces/volatile-secrets.ts";
+import type { PluginCalls } from "../plugins/plugin-calls.ts";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
 import type { PolicyStore } from "../policies/policy-store.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
@@ -52,6 +53,7 @@ export interface CoreServices {
   readonly volatileSecrets: VolatileSecrets;
   readonly keyKeeper: KeyKeeper;
   readonly mounts: Mounts;
+  readonly plugins: PluginCalls;
   readonly identities: Identities;
   readonly quotas: QuotaStore;
   readonly leaseQuotas: LeaseQuotas;

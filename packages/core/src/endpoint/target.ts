@@ -15,6 +15,7 @@ import {
 } from "@strongroom/logical";
 import type { AclQuery } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
+import type { MountedPlugin } from "../mounts/mount-entry.ts";
 import type { Mount, MountTable } from "../mounts/mount-table.ts";
 import { findMount } from "../mounts/mounts.ts";
 import { type ResolvedPath, resolvePath, routeBelow } from "../mounts/resolved-path.ts";
@@ -39,6 +40,8 @@ export interface EngineTarget extends Routed {
   readonly kind: "engine";
   readonly engine: Mount;
 }
+
+type PluginTarget = EngineTarget & { readonly engine: { readonly entry: { readonly plugin: MountedPlugin } } };
 
 export type Target = SystemTarget | EngineTarget;
 
@@ -78,6 +81,11 @@ export function sealableSystemTarget(systems: readonly SystemBackend[], path: st
 /** The declaration of a path that was found. */
 export function declaredOf(target: SystemTarget): SystemPath {
   return present(target.declared, "a path that is served was declared");
+}
+
+/** True if a plugin serves the target. */
+export function isPlugin(target: Target | undefined): target is PluginTarget {
+  return target?.kind === "engine" && target.engine.entry.plugin !== undefined;
 }
 
 /** True if the target can be reached without a token. */

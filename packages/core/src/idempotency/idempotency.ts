@@ -10,7 +10,7 @@
  */
 import type { Barrier } from "@strongroom/barrier";
 import { assert, ByteReader, ByteWriter, type Entropy, NO_BYTES, StrongroomError, utf8 } from "@strongroom/runtime";
-import type { ReplicatedStore, Transaction } from "@strongroom/storage";
+import { OutcomeUnknownError, type ReplicatedStore, type Transaction } from "@strongroom/storage";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { AnswerSeal, digestRequest, type ResolvedRequest } from "./answer-seal.ts";
 import { bucketOf, fenceKey, idempotencyRowKey, minuteOf, parseIdempotencyKey } from "./idempotency-key.ts";
@@ -100,7 +100,21 @@ export class OnceOnly {
 
   /** Stores the response if the transaction writes anything. Call it after `stored` has found none. */
   store(tx: Transaction, result: CoreResult, resolved?: ResolvedRequest): void {
-    if (!tx.dirty) return;
+    if (tx.dirty) this.complete(tx, result, resolved);
+  }
+
+  /** Takes the key for a call that follows the commit. Repetitions get `outcome_unknown` until `complete` or `release`. */
+  claim(tx: Transaction, resolved: ResolvedRequest): void {
+    this.#barrier.rows(tx, ROW_PURPOSE).put(this.#rowKey, this.#sealOf(resolved).seal(NO_BYTES));
+  }
+
+  /** Frees a claimed key. */
+  release(tx: Transaction): void {
+    tx.delete(this.#rowKey);
+  }
+
+  /** Stores the response. */
+  complete(tx: Transaction, result: CoreResult, resolved?: ResolvedRequest): void {
     const answer = encodeAnswer(result);
     this.#barrier.rows(tx, ROW_PURPOSE).put(this.#rowKey, this.#sealOf(resolved).seal(answer));
     answer.fill(0);
@@ -116,6 +130,9 @@ export class OnceOnly {
     if (row === undefined) return undefined;
     // A gate seals its response for the request as it was sent.
     const answer = this.#sealOf(resolved).open(row) ?? this.#sealOf().open(row);
+    if (answer?.length === 0) {
+      throw new OutcomeUnknownError("a plugin has been called with this Idempotency-Key, and its answer is not known");
+    }
     if (answer !== undefined) return decodeAnswer(answer);
     throw new IdempotencyKeyError(
       "idempotency_key_reused",

@@ -10,6 +10,7 @@ export {
   IDENTITY_MOUNT,
   isAuthMount,
   type MountEntry,
+  type MountedPlugin,
   type MountTableState,
   PLAIN_MOUNT,
   SYSTEM_MOUNT,

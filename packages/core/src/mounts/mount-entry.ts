@@ -1,5 +1,5 @@
 /** A mount as it is stored, and the table of all mounts, as JSON with a version. `mount-rows.ts` has its rows. */
-import { type Internal, JsonRow, type TokenType, type UserLockout } from "@strongroom/logical";
+import { type Internal, JsonRow, type PluginPaths, type TokenType, type UserLockout } from "@strongroom/logical";
 import type { Owned } from "../common/namespace.ts";
 import { IDENTITY_MOUNT_UUID } from "../common/system-scope.ts";
 
@@ -36,6 +36,20 @@ export interface MountEntry extends Owned {
   readonly formerPaths: readonly string[];
   /** Set once it has returned from the trash: the applied index that the restore has read. Earlier tokens stay ended. */
   readonly restoredAt?: number;
+  /** Set if a plugin of the catalog serves the mount. Its name is then the type. */
+  readonly plugin?: MountedPlugin;
+}
+
+export interface MountedPlugin {
+  readonly name: string;
+  /** Empty for the entry without a version. A pin overrides it. */
+  readonly version: string;
+  /** Some plugins begin each key with it, so a move keeps Vault's. */
+  readonly backendUuid: string;
+  /** The ID of the complete move that has brought the mount. The plugin runs only after its cut-over. */
+  readonly move?: string;
+  /** The program that has started last, or else the one that was registered at the mounting. */
+  readonly running: { readonly version: string; readonly sha256: string; readonly paths: PluginPaths };
 }
 
 export interface MountTableState {

@@ -39,6 +39,7 @@ import {
   EMPTY_MOUNT_TABLE,
   isAuthMount,
   type MountEntry,
+  type MountedPlugin,
   type MountTableState,
   tokenMountOf,
 } from "./mount-entry.ts";
@@ -90,6 +91,8 @@ export const DEFAULT_TTLS: SystemTtls = {
   maxLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
 };
 
+type PluginSource = (entry: MountEntry, plugin: MountedPlugin) => BackendFactory;
+
 type LogSource = (tx: Transaction, mount: Mount) => LogicalStorage["log"];
 
 export class Mounts {
@@ -98,6 +101,7 @@ export class Mounts {
   readonly #barrier: BarrierViews;
   readonly #planner: JobPlanner | undefined;
   readonly #logOf: LogSource | undefined;
+  readonly #pluginOf: PluginSource | undefined;
   readonly #systemTtls: SystemTtls;
   readonly #lockouts: LockoutDefaults;
   /** By `CATEGORY/TYPE`: an auth method and a secrets engine may have the same type. */
@@ -116,7 +120,7 @@ export class Mounts {
   #latest: ClusterMounts | undefined;
   readonly #running = new RunningMounts({
     factoryOf: (entry) => this.#factoryOf(entry),
-    infoOf: (entry) => mountInfoOf(entry, this.#systemTtls, this.#lockouts),
+    infoOf: (entry) => this.infoOf(entry),
   });
 
   /** `lockouts`, by mount type, apply to auth mounts without settings of their own. `views` opens the rows of mounts. */
@@ -128,7 +132,9 @@ export class Mounts {
     views: BarrierViews = barrier,
     planner?: JobPlanner,
     logOf?: LogSource,
+    pluginOf?: PluginSource,
   ) {
+    this.#pluginOf = pluginOf;
     this.#planner = planner;
     this.#logOf = logOf;
     this.#lockouts = lockouts;
@@ -289,7 +295,18 @@ export class Mounts {
     return resolved;
   }
 
-  #factoryOf({ path, type }: MountEntry): BackendFactory | undefined {
+  /** True if `type` names a built-in backend of the category. */
+  isBuiltIn(category: BackendFactory["category"], type: string): boolean {
+    return this.#factories.has(`${category}/${this.#aliases.get(type)?.type ?? type}`);
+  }
+
+  infoOf(entry: MountEntry): MountInfo {
+    return mountInfoOf(entry, this.#systemTtls, this.#lockouts);
+  }
+
+  #factoryOf(entry: MountEntry): BackendFactory | undefined {
+    const { path, type, plugin } = entry;
+    if (plugin !== undefined) return this.#pluginOf?.(entry, plugin);
     return this.#factories.get(`${path.startsWith("auth/") ? "auth" : "secret"}/${type}`);
   }
 

@@ -43,7 +43,7 @@ export class RunningMounts {
     return (entry) => {
       if (this.#running.has(entry.uuid)) return this.mountOf(entry);
       const info = this.infoOf(entry);
-      const kind = JSON.stringify([entry.path.startsWith("auth/"), entry.type, entry.options]);
+      const kind = JSON.stringify([entry.path.startsWith("auth/"), entry.type, entry.options, entry.plugin]);
       const backend = shared.getOrInsertComputed(kind, () => this.#create(entry, info))?.backend;
       return backend && { entry, info, backend, scope: scopeOf(entry) };
     };
@@ -85,5 +85,6 @@ export class RunningMounts {
 
 /** A backend is created from these fields only; all other settings are passed to it with each request. */
 function sameBackend(a: MountEntry, b: MountEntry): boolean {
-  return a === b || (a.type === b.type && JSON.stringify(a.options) === JSON.stringify(b.options));
+  const settingsOf = ({ options, plugin }: MountEntry): string => JSON.stringify([options, plugin]);
+  return a === b || (a.type === b.type && settingsOf(a) === settingsOf(b));
 }

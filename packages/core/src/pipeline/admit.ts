@@ -1,7 +1,7 @@
 /** The stage that checks whether the target can serve the request in the way that the client asks for. */
 import { LogicalError, missingOperation, type Operation, type RequestContext } from "@strongroom/logical";
 import { SystemContext } from "../endpoint/system-context.ts";
-import type { EngineTarget, Target } from "../endpoint/target.ts";
+import { type EngineTarget, isPlugin, type Target } from "../endpoint/target.ts";
 import type { ExpectedEngine } from "../request/request.ts";
 import { WRAPPING_POLICY } from "../token/policy-names.ts";
 import type { Permit } from "./permit.ts";
@@ -56,10 +56,12 @@ function refuseMissing({ kind, backend, below, match }: Target, operation: Opera
 }
 
 /** Runs before the handler, whose writes could not be taken back afterwards. */
-function checkEngine({ mount }: Target, expected: ExpectedEngine): void {
+function checkEngine(target: Target, expected: ExpectedEngine): void {
+  const { mount } = target;
   const { mountPath, type, version } = expected;
   const hasVersion = version === undefined || mount.options.get("version") === version;
-  if (mount.path === mountPath && mount.type === type && hasVersion) return;
+  // A plugin may have the name of a built-in engine, and other answers.
+  if (mount.path === mountPath && mount.type === type && hasVersion && !isPlugin(target)) return;
   const engine = version === undefined ? `${type} engine` : `${type} engine of version ${version}`;
   throw new LogicalError("unsupported_path", `there is no ${engine} at ${mountPath}`, { fromState: true });
 }

@@ -5,13 +5,12 @@
  *
  * A stage refuses the request by throwing. Every other end is an `Outcome`.
  */
-import { callOf, effectOf } from "@strongroom/logical";
+import { callOf, effectOf, type Operation } from "@strongroom/logical";
 import { NEXT_STAGE, StrongroomError } from "@strongroom/runtime";
 import { accountIn, accountOfToken } from "../budgets/budgets.ts";
 import { Meter } from "../budgets/meter.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
-import type { Target } from "../endpoint/target.ts";
-import type { ResolvedRequest } from "../idempotency/answer-seal.ts";
+import { isPlugin } from "../endpoint/target.ts";
 import { resultBytes } from "../request/result.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { afterThisUse, spendUse } from "../token/token-use.ts";
@@ -28,13 +27,15 @@ import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { justificationOf } from "./justification.ts";
 import { mendGap } from "./mend-gap.ts";
-import { credentialHeaders } from "./mount-headers.ts";
 import { originOf } from "./origin.ts";
 import { type Answer, MUST_WRITE, type Outcome } from "./outcome.ts";
 import { authorize } from "./permit.ts";
+import { beginPluginCall } from "./plugin-call.ts";
+import { askExistence, helpOfPlugin } from "./plugin-request.ts";
 import { watchRehearsal } from "./rehearsal-write.ts";
 import type { Attempt, RequestState, Run } from "./request-state.ts";
 import { resolve } from "./resolve.ts";
+import { resolvedRequest } from "./resolved-request.ts";
 import { watchRoleDeletion } from "./role-deletion.ts";
 import { enterRoute } from "./route.ts";
 import { changeRecorder } from "./timed-change.ts";
@@ -61,8 +62,8 @@ export function runAttempt({ services, systems, state, tx, mode, preparing }: Ru
 function begin(attempt: Attempt): Outcome | Promise<Outcome> {
   const { state, bearer, preparing } = attempt;
   const { approved } = state.request;
-  const plain = state.changes && claimsEmergency(state.request) ? (at: Attempt) => inEmergency(at, serve) : serve;
-  const run = approved === undefined ? plain : async (at: Attempt) => finishApproved(at, approved, await serve(at));
+  const plain = state.changes && claimsEmergency(state.request) ? (at: Attempt) => inEmergency(at, start) : start;
+  const run = approved === undefined ? plain : async (at: Attempt) => finishApproved(at, approved, await start(at));
   if (bearer === undefined || !bearer.useLimited || preparing) return run(attempt);
   if (attempt.target?.kind === "system" && attempt.target.declared?.sparesUses && isPlain(state.request))
     return run(attempt);
@@ -75,12 +76,21 @@ function isPlain({ wrapTtlSeconds, idempotencyKey }: RequestState["request"]): b
   return wrapTtlSeconds === undefined && idempotencyKey === undefined;
 }
 
-async function serve(attempt: Attempt): Promise<Outcome> {
+/** Help needs no policy. A write to a plugin first asks it whether the object exists. */
+function start(attempt: Attempt): Promise<Outcome> {
+  const { state, target } = attempt;
+  const { operation } = state.request;
+  if (operation === "help")
+    return Promise.try(() => (isPlugin(target) ? helpOfPlugin(attempt, target) : help(attempt)));
+  if (operation === "update" && isPlugin(target) && state.prepared === undefined) return askExistence(attempt, target);
+  return serve(attempt, operation);
+}
+
+async function serve(attempt: Attempt, operation: Operation): Promise<Outcome> {
   const { services, state, tx } = attempt;
-  if (state.request.operation === "help") return help(attempt);
   state.trail.justification = justificationOf(attempt);
   await NEXT_STAGE;
-  const resolved = resolve(attempt, state.request.operation);
+  const resolved = resolve(attempt, operation);
   await NEXT_STAGE;
   const permit = authorize(attempt, resolved);
   if (permit.kind === "gated") {
@@ -149,7 +159,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   if (checkAdministrators !== undefined) await checkAdministrators();
   endLogins?.();
   deletion?.finish(handled);
-  const outcome = grant(attempt, admitted, handled);
+  const outcome = isPlugin(target) ? beginPluginCall(attempt, admitted, target) : grant(attempt, admitted, handled);
   if (attempt.mode === "write") {
     record?.(tx, handled);
     mendGap(attempt, admitted, handled);
@@ -166,7 +176,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
 }
 
 /** A refusal uses the token too. */
-async function serveAndSpendUse(attempt: Attempt, bearer: Bearer, run: typeof serve): Promise<Outcome> {
+async function serveAndSpendUse(attempt: Attempt, bearer: Bearer, run: typeof start): Promise<Outcome> {
   const { services, tx } = attempt;
   let outcome: Outcome;
   try {
@@ -185,11 +195,4 @@ function answerWithoutHandler({ state, tx }: Attempt): Answer {
   const result = state.once?.stored(tx);
   if (result === undefined) throw noHandler(state.request.path);
   return { kind: "answer", result };
-}
-
-/** Returns the request as its handler depends on it, for the idempotency key. */
-function resolvedRequest({ sent, request }: RequestState, target: Target): ResolvedRequest {
-  const namespaces = sent.path.slice(0, sent.path.length - request.path.length);
-  const path = target.match?.route.keepsSpelling === true ? request.path : target.path;
-  return { path: namespaces + path, credentials: credentialHeaders(target, request.header) };
 }

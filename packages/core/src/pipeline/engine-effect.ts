@@ -93,7 +93,7 @@ function perform(
   });
 }
 
-function hasLeft({ signal, hasClientLeft }: CoreRequest): boolean {
+export function hasLeft({ signal, hasClientLeft }: CoreRequest): boolean {
   return signal?.aborted === true || hasClientLeft?.() === true;
 }
 
@@ -142,7 +142,8 @@ async function giveUp(
   }
 }
 
-function settlingCommands({ dependencies: { store, clock } }: CoreServices, state: RequestState): Commands {
+/** Returns the commands that follow the work in another system. */
+export function settlingCommands({ dependencies: { store, clock } }: CoreServices, state: RequestState): Commands {
   const deadlineMs = clock.monotonicMs() + SETTLE_LIMIT_MS;
   return requestCommands(store, state.namespace, { deadlineMs, pacer: pacerOf(state) });
 }

@@ -9,14 +9,16 @@ import {
   runCall,
 } from "@strongroom/logical";
 import type { Logger } from "@strongroom/runtime";
+import type { CoreServices } from "../endpoint/services.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import { accessOf } from "../endpoint/system-path.ts";
-import { isLogin, type Target } from "../endpoint/target.ts";
+import { isLogin, isPlugin, type Target } from "../endpoint/target.ts";
+import type { MfaQuestion } from "../identity/mfa/approvals.ts";
 import { type Admitted, noHandler } from "./admit.ts";
 import { filteredList } from "./filtered-list.ts";
 import { listPage, needsListPage } from "./list-page.ts";
 import { type Answer, MUST_PREPARE, MUST_WRITE, type Restart } from "./outcome.ts";
-import type { Attempt } from "./request-state.ts";
+import type { Attempt, RequestState } from "./request-state.ts";
 import { serveFromSnapshot } from "./snapshot-request.ts";
 
 type Response = LogicalResponse | Promise<LogicalResponse>;
@@ -49,6 +51,18 @@ export async function prepare(
   return { kind: "restart", reason: "prepared", value };
 }
 
+/** Has an MFA service decide on a login, once the request is in the audit log. */
+export async function askSecondFactor(
+  { dependencies }: CoreServices,
+  state: RequestState,
+  question: MfaQuestion,
+): Promise<void> {
+  await state.trail.written();
+  const asked = question.ask(state.request, dependencies);
+  const approval = await asked.catch(withholding(state.request.path, dependencies.logger));
+  state.approvals = [...(state.approvals ?? []), approval];
+}
+
 /** Logs the words of another system in the error of a login, and throws the error without them. */
 export function withholding(path: string, logger: Logger): (error: unknown) => never {
   return (error) => {
@@ -63,6 +77,8 @@ export function withholding(path: string, logger: Logger): (error: unknown) => n
 export function callHandler(attempt: Attempt, admitted: Admitted, call: Call): Response {
   const { target, context, showsKey, snapshotUse: use } = admitted;
   const { request } = call;
+  // The list of a plugin is narrowed after its call.
+  if (isPlugin(target)) return runCall(call, context);
   if (request.operation === "list" && needsListPage(request.query, call.route.fields)) {
     return listPage({
       query: request.query,

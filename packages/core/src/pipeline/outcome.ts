@@ -43,6 +43,12 @@ export interface EngineEffect {
   readonly deadlineMs: number;
 }
 
+/** The call of a plugin, which begins when the request's transaction is committed. */
+export interface PluginOutcome {
+  readonly kind: "plugin";
+  run(): Promise<CoreResult>;
+}
+
 /** The response is that of another request. */
 interface Forward {
   readonly kind: "forward";
@@ -64,7 +70,7 @@ export type Restart = { readonly kind: "restart"; readonly fromState?: true } & 
   | { readonly reason: "needs-key"; readonly error: unknown }
 );
 
-export type Outcome = Answer | Refusal | SystemEffect | EngineEffect | Forward | Restart;
+export type Outcome = Answer | Refusal | SystemEffect | EngineEffect | PluginOutcome | Forward | Restart;
 
 export const MUST_WRITE: Restart = { kind: "restart", reason: "must-write" };
 export const MUST_PREPARE: Restart = { kind: "restart", reason: "must-prepare" };

@@ -23,7 +23,7 @@ import { runAttempt } from "./attempt.ts";
 import { checkWritable } from "./authorize.ts";
 import { recordFailure, recordResponse, settle } from "./ending.ts";
 import { runEngineEffect } from "./engine-effect.ts";
-import { withholding } from "./handler.ts";
+import { askSecondFactor } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { LikelyReads } from "./likely-reads.ts";
 import type { Outcome, Restart } from "./outcome.ts";
@@ -187,13 +187,9 @@ export class Pipeline {
         case "rehearsed":
           state.isRehearsal = false;
           break;
-        case "needs-second-factor": {
-          await state.trail.written();
-          const asked = end.question.ask(state.request, dependencies);
-          const approval = await asked.catch(withholding(state.request.path, dependencies.logger));
-          state.approvals = [...(state.approvals ?? []), approval];
+        case "needs-second-factor":
+          await askSecondFactor(this.#services, state, end.question);
           break;
-        }
         case "needs-key":
           if (state.tookEffect || !(await namespaceKeys.recover(end.error))) throw end.error;
           break;
@@ -248,6 +244,8 @@ export class Pipeline {
       case "engine-effect":
         state.tookEffect = true;
         return runEngineEffect(this.#services, state, outcome);
+      case "plugin":
+        return outcome.run();
       case "forward": {
         const result = await this.#services.handle(outcome.request);
         state.tookEffect = true;

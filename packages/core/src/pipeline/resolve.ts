@@ -53,7 +53,8 @@ export function resolve(attempt: Attempt, sent: Operation): Resolved {
   return { asked, operation: resolveOperation(target.match, context, asked), context, snapshotUse };
 }
 
-function logicalRequest(
+/** Returns the request without its body. */
+export function logicalRequest(
   { state: { request }, target, bearer }: Attempt,
   operation: Operation,
   snapshotUse: SnapshotUse | undefined,

@@ -1,6 +1,8 @@
 /** The holders in the response of a review, under the names that the other tools accept, and what the review could not see. */
+
 import { inNamespace, isWithin, type Namespace } from "@strongroom/core/common";
 import type { SystemContext } from "@strongroom/core/endpoint";
+import { isAuthMount } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { Standing } from "@strongroom/core/standing";
 import { pathInMethod, type TokenEntry } from "@strongroom/core/token";
@@ -81,6 +83,10 @@ export class HolderList {
     // Any token may show that a name belongs to a client.
     const among = this.#isClientKnown ? candidates : undefined;
     await visitHolders(this.#review, home, visit, { even: this.#even, among });
+    for (const { path, plugin } of services.mounts.all(tx, "read").of(home.id).state.mounts) {
+      if (plugin === undefined || !isAuthMount({ path })) continue;
+      this.warn(`${this.placeOf(home)}${path} is a plugin, so its roles and users are not listed`, "doubts");
+    }
     const untilMs = inNamespace(tx, home, () => services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs));
     if (untilMs === 0) return;
     const place = this.placeOf(home);

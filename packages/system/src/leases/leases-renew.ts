@@ -5,7 +5,16 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { boundWarning, secondsUntil } from "@strongroom/core/identity";
 import type { FoundLease } from "@strongroom/core/lease";
 import { EngineWork, type Mount, withDeadline } from "@strongroom/core/mounts";
-import { beforeCutOver, type FieldSchemas, type HeldLease, OUTSIDE_LIMIT_MS, refused } from "@strongroom/logical";
+import {
+  beforeCutOver,
+  type FieldSchemas,
+  type Fields,
+  type HeldLease,
+  type LeaseGrant,
+  NEEDS_PREPARE,
+  OUTSIDE_LIMIT_MS,
+  refused,
+} from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
 import { requireRenewalRight } from "./renewal-right.ts";
 
@@ -46,15 +55,15 @@ function pathOf(services: Services, pattern: string): SystemPath {
       update: {
         summary: "Renew a lease.",
         longestMs: OUTSIDE_LIMIT_MS,
+        preparesOnDemand: true,
+        prepare: async (context, fields) => {
+          const { mount, held } = renewalOf(services, context, fields);
+          return mount.backend.renewOutside?.({ mount: mount.info, deadlineMs: context.request.deadlineMs }, held);
+        },
         handler: async (context, fields) => {
-          const leaseId = leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"));
-          const { manager } = services.leases;
-          const found = manager.find(context.transaction, leaseId, "write");
-          if (found?.entry.state === "live" && manager.awaitsCutOver(context.transaction, found.entry)) {
-            throw refused(beforeCutOver("renews this lease"));
-          }
-          const renewable = checked(found, context.nowMs);
-          const warnings = await renew(services, context, renewable, fields.get("increment"));
+          const renewal = renewalOf(services, context, fields);
+          if (renewal.mount.backend.renewOutside !== undefined && context.prepared === undefined) return NEEDS_PREPARE;
+          const warnings = await renew(services, context, renewal);
           return { kind: "empty", ...(warnings.length === 0 ? {} : { warnings }) };
         },
       },
@@ -66,14 +75,25 @@ function pathOf(services: Services, pattern: string): SystemPath {
   });
 }
 
-async function renew(
-  services: Services,
-  context: SystemContext,
-  { ref, entry, leaseId }: FoundLease,
-  incrementSeconds: number,
-): Promise<readonly string[]> {
+interface Renewal {
+  readonly entry: FoundLease["entry"];
+  readonly mount: Mount;
+  readonly held: HeldLease;
+}
+
+/** Throws `LogicalError` unless the client may renew the lease. */
+function renewalOf(services: Services, context: SystemContext, fields: Fields<typeof FIELDS>): Renewal {
   const { leases, mounts } = services;
-  const { transaction, nowMs, presentMs, entropy } = context;
+  const { transaction, nowMs } = context;
+  const found = leases.manager.find(
+    transaction,
+    leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id")),
+    "write",
+  );
+  if (found?.entry.state === "live" && leases.manager.awaitsCutOver(transaction, found.entry)) {
+    throw refused(beforeCutOver("renews this lease"));
+  }
+  const { ref, entry, leaseId } = checked(found, nowMs);
   const { byUuid, byPath } = mounts.table(transaction, "read");
   const mount = byUuid.get(ref.mountUuid);
   // Leases of a closing mount cannot be renewed.
@@ -81,9 +101,22 @@ async function renew(
   const { issueTimeMs, expireTimeMs } = entry;
   const internal = leases.internals.decrypt(transaction, ref, entry.internal);
   const path = ref.path.slice(0, Math.max(0, ref.path.lastIndexOf("/")));
-  const held = { leaseId, path, issueTimeMs, expireTimeMs, incrementSeconds, internal };
+  requireRenewalRight(services, context, { mount, path, tokenHash: entry.tokenHash });
+  const incrementSeconds = fields.get("increment");
+  return { entry, mount, held: { leaseId, path, issueTimeMs, expireTimeMs, incrementSeconds, internal } };
+}
+
+async function renew(
+  services: Services,
+  context: SystemContext,
+  { entry, mount, held }: Renewal,
+): Promise<readonly string[]> {
+  const { leases, mounts } = services;
+  const { transaction, nowMs, presentMs, entropy } = context;
+  const { leaseId, issueTimeMs, incrementSeconds, internal } = held;
   const world = { storage: mounts.storage(transaction, mount), nowMs, presentMs, mount: mount.info, entropy };
-  const granted = (await mount.backend.renew?.(world, held)) ?? { ...entry, internal };
+  const prepared = context.prepared as LeaseGrant | undefined;
+  const granted = prepared ?? (await mount.backend.renew?.(world, held)) ?? { ...entry, internal };
   const limited = calculateTtl({
     incrementSeconds,
     ttlSeconds: granted.ttlSeconds,
@@ -98,7 +131,6 @@ async function renew(
   const bounds = entry.origin?.bounds ?? (isTimed ? services.bounds.recorded(transaction, context.token, leaseId) : []);
   const endMs = services.bounds.endOf(transaction, bounds);
   const ttlSeconds = Math.min(limited.ttlSeconds, secondsUntil(endMs, nowMs));
-  requireRenewalRight(services, context, { mount, path, tokenHash: entry.tokenHash });
   const renewed = { expireTimeMs: Math.floor(nowMs) + ttlSeconds * 1000, internal: granted.internal };
   leases.manager.renew(transaction, leaseId, { ...renewed, renewable: granted.renewable });
   if (mount.backend.extend !== undefined) {

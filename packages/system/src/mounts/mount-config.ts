@@ -13,7 +13,6 @@ import {
   objectFields,
   parseDuration,
   type UserLockout,
-  unsupported,
   unusedSettings,
 } from "@strongroom/logical";
 
@@ -35,7 +34,11 @@ const LOCKOUT_FIELDS = {
 /** "system" is 0, and the empty text changes nothing. */
 const leaseSeconds = (text: string): FieldElement => (text === "system" ? 0 : (parseDuration(text) ?? text));
 
-export const PLUGIN_VERSION: FieldSchema = unsupported("string", "Engines are built in.");
+export const PLUGIN_VERSION: FieldSchema & { readonly type: "string" } = {
+  type: "string",
+  description:
+    "The version of a plugin in the catalog. A new mount has the newest by default, or else the built-in type.",
+};
 
 /** Tuning reads these from the body itself, mounting from its member `config`. */
 export const CONFIG_FIELDS = {

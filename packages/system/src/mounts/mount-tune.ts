@@ -14,8 +14,9 @@ import {
 import { requireSharesRestricted } from "../shares/moved-mount.ts";
 import { tuneBody } from "./mount-body.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
+import { withPluginVersion } from "./mounted-plugin.ts";
 
-type Services = Pick<CoreServices, "identities" | "mounts" | "policies" | "shares">;
+type Services = Pick<CoreServices, "identities" | "mounts" | "namespaceKeys" | "policies" | "shares">;
 
 const FIELDS = {
   path: { type: "string", description: "The mount's path." },
@@ -52,7 +53,8 @@ export function mountTunePath(services: Services, category: MountCategory): Syst
         handler: async ({ transaction, nowMs }, fields) => {
           const { entry } = findView(mounts.table(transaction, "write"), category, fields);
           checkTunable(entry.path);
-          const changed = tuned(services, entry, fields);
+          const versioned = withPluginVersion(services, transaction, entry, fields.get("plugin_version") ?? "");
+          const changed = tuned(services, versioned, fields);
           await requireSharesRestricted({ services, tx: transaction }, changed);
           mounts.change(transaction, (state) => withMountTuned(state, changed));
           const move = moveOfValues(services, entry, changed);

@@ -2,8 +2,14 @@
  * `sys/mounts/:path` and `sys/auth/:path`: enable an engine or auth method, show it, or disable it.
  */
 
-import { namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
-import { defineSystemPath, type SystemContext, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import { findPlugin, namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemContext,
+  type SystemPath,
+  withoutTrailingSlash,
+} from "@strongroom/core/endpoint";
 import {
   AUTH_PREFIX,
   CUBBYHOLE_MOUNT,
@@ -13,7 +19,15 @@ import {
   type Mounts,
   PLAIN_MOUNT,
 } from "@strongroom/core/mounts";
-import { type FieldSchemas, invalid, noEffect, objectFields, refused } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  invalid,
+  NEEDS_PREPARE,
+  noEffect,
+  objectFields,
+  refused,
+} from "@strongroom/logical";
 import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -33,14 +47,15 @@ import { disableMount } from "./disable-mount.ts";
 import { leftBehindWarnings } from "./left-behind.ts";
 import { mountBody } from "./mount-body.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
+import { choosePlugin, type Trial, withTrial } from "./mounted-plugin.ts";
 import { trashedMountKind } from "./trashed-mount.ts";
 
-type Services = ReviewServices;
+type Services = ReviewServices & Pick<CoreServices, "plugins">;
 
 const CONFIG_MEMBERS = {
   ...CONFIG_FIELDS,
-  plugin_name: noEffect("string", "Engines are built in: type names one."),
-  plugin_version: noEffect("string", "Engines are built in."),
+  plugin_name: noEffect("string", "type names the plugin."),
+  plugin_version: PLUGIN_VERSION,
 } as const;
 
 /** A flag that reads back, and has no other effect. */
@@ -48,18 +63,26 @@ const STORED_FLAG = { type: "bool", lacking: "no-effect", default: false } as co
 
 const FIELDS = {
   path: { type: "string", description: "The mount's path, such as secret." },
-  type: { type: "string", description: 'The engine or method, such as "kv" or "userpass".' },
+  type: { type: "string", description: 'The engine, method or plugin, such as "kv" or "userpass".' },
   description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
   config: { type: "object", members: CONFIG_MEMBERS, description: "The settings of sys/mounts/:path/tune." },
   options: { type: "kv-pairs", description: 'Options of the engine, such as version "2".' },
   local: { ...STORED_FLAG, description: "There is only one cluster." },
   seal_wrap: { ...STORED_FLAG, description: "Everything is encrypted the same way." },
   external_entropy_access: { ...STORED_FLAG, description: "There is only one source." },
-  plugin_name: { type: "string", aliases: ["type"], description: "The type of the mount, if `type` is missing." },
+  plugin_name: {
+    type: "string",
+    aliases: ["type"],
+    description: 'The type of the mount, if `type` is missing or "plugin".',
+  },
   plugin_version: PLUGIN_VERSION,
   imported_id: {
     ...IMPORTED_ID,
     description: "The accessor at the source, set by `strongroom import -complete`. It is kept unless it is in use.",
+  },
+  imported_backend_uuid: {
+    type: "string",
+    description: "The UUID of a plugin's backend at the source, set by `strongroom import -complete`.",
   },
 } as const satisfies FieldSchemas;
 
@@ -110,34 +133,22 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
       },
       update: {
         summary: "Enable an engine or auth method.",
+        preparesOnDemand: true,
+        prepare: async (context, fields): Promise<Trial | undefined> => {
+          const { entry } = newMount(services, context, category, fields);
+          const sha256 = entry.plugin?.running.sha256;
+          return sha256 ? { sha256, paths: await services.plugins.tryOut(entry, context.request) } : undefined;
+        },
         handler: async (context, fields) => {
           const { transaction, nowMs, presentMs, entropy } = context;
-          const at = mountPathOf(category, fields.get("path"));
-          checkReserved(category, at, "mount");
-          checkOutsideChildren(namespaces, transaction, at);
-          const type = fields.get("type") || fields.get("plugin_name") || "";
-          if (type === "") throw invalid("backend type must be specified as a string");
-          const resolved = mounts.resolveType(category, type, fields.get("options") ?? new Map());
-          const plain: MountEntry = {
-            ...PLAIN_MOUNT,
-            ...ownedBy(namespaceOf(transaction)),
-            path: at,
-            type: resolved.type,
-            uuid: randomUuid(entropy),
-            accessor:
-              importedAccessor(mounts, context, { category, given: fields.get("imported_id") }) ??
-              `${auth ? "auth_" : ""}${mounts.keptType(type)}_${toHex(entropy.bytes(4))}`,
-            description: fields.get("description"),
-            options: Object.fromEntries(resolved.options),
-            local: fields.get("local"),
-            sealWrap: fields.get("seal_wrap"),
-            externalEntropyAccess: fields.get("external_entropy_access"),
-          };
-          const entry = withConfig(plain, objectFields(CONFIG_FIELDS, fields.get("config")).fields);
-          mounts.change(transaction, (state) => withMount(state, entry));
+          const { entry: untried, warnings } = newMount(services, context, category, fields);
+          const entry = withTrial(untried, context.prepared as Trial | undefined);
+          // A path that is taken is refused before a program starts.
+          mounts.change(transaction, (state) => withMount(state, entry ?? untried));
+          if (entry === undefined) return NEEDS_PREPARE;
           if (auth) services.identities.entities.predecessors.arrive(transaction, entry);
           await mounts.initialize(transaction, entry, { nowMs, presentMs, entropy });
-          return { kind: "empty" };
+          return { kind: "empty", ...(warnings.length > 0 && { warnings }) };
         },
       },
       delete: {
@@ -157,6 +168,55 @@ export function mountPath(services: Services, category: MountCategory): SystemPa
       "Credentials in other systems are revoked first; if that fails, the mount stays. A disabled mount is unavailable " +
       "as soon as the response is sent, and its data is deleted when the trash purges it. The path can be reused at once.",
   });
+}
+
+/** Returns the entry that the fields describe. Throws `LogicalError`. */
+function newMount(
+  services: Services,
+  context: SystemContext,
+  category: MountCategory,
+  fields: Fields<typeof FIELDS>,
+): { readonly entry: MountEntry; readonly warnings: readonly string[] } {
+  const { mounts, namespaces, namespaceKeys } = services;
+  const { transaction, entropy } = context;
+  const at = mountPathOf(category, fields.get("path"));
+  checkReserved(category, at, "mount");
+  checkOutsideChildren(namespaces, transaction, at);
+  const written = fields.get("type") ?? "";
+  const type = (written === "" || written === "plugin" ? fields.get("plugin_name") : undefined) || written;
+  if (type === "") throw invalid("backend type must be specified as a string");
+  if (type === "plugin") throw invalid("name the plugin in type, or in plugin_name beside it");
+  const config = fields.get("config");
+  const isRegistered = findPlugin(namespaceKeys, transaction, category, type) !== undefined;
+  // Clients send the version in `config` for any type, also one that no plugin serves.
+  const version = fields.get("plugin_version") || (isRegistered && config?.get("plugin_version")?.asString()) || "";
+  const importedUuid = fields.get("imported_backend_uuid");
+  const plugin = choosePlugin(services, context, { category, name: type, version, importedUuid });
+  const options = fields.get("options") ?? new Map<string, string>();
+  const resolved = plugin === undefined ? mounts.resolveType(category, type, options) : { type, options };
+  const kept = plugin === undefined ? mounts.keptType(type) : type;
+  const plain: MountEntry = {
+    ...PLAIN_MOUNT,
+    ...ownedBy(namespaceOf(transaction)),
+    path: at,
+    type: resolved.type,
+    uuid: randomUuid(entropy),
+    accessor:
+      importedAccessor(mounts, context, { category, given: fields.get("imported_id") }) ??
+      `${category === "auth" ? "auth_" : ""}${kept}_${toHex(entropy.bytes(4))}`,
+    description: fields.get("description"),
+    options: Object.fromEntries(resolved.options),
+    local: fields.get("local"),
+    sealWrap: fields.get("seal_wrap"),
+    externalEntropyAccess: fields.get("external_entropy_access"),
+    ...(plugin && { plugin }),
+  };
+  const isPassedOver = isRegistered && plugin === undefined && version === "";
+  const warning = `This is the built-in ${type}. For the plugin of that name, register a version and give it as plugin_version.`;
+  return {
+    entry: withConfig(plain, objectFields(CONFIG_FIELDS, config).fields),
+    warnings: isPassedOver ? [warning] : [],
+  };
 }
 
 /** Returns undefined without an accessor, and for one that a mount of any namespace has. Throws `LogicalError`. */

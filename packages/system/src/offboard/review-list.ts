@@ -6,6 +6,7 @@
 import { inNamespace, isOpen, type Namespace } from "@strongroom/core/common";
 import type { Alias } from "@strongroom/core/identity";
 import { refsOf } from "@strongroom/core/lease";
+import { isAuthMount } from "@strongroom/core/mounts";
 import { formatTimestamp } from "@strongroom/logical";
 import { isCreatorOf } from "../access/client.ts";
 import { authMountsOf } from "../access/login-names.ts";
@@ -30,6 +31,7 @@ export async function listToReview(run: Offboarding, findings: Findings): Promis
     for (const name of await keysSeen(review, run, [...reads, ...writes]))
       report.review({ kind: "key", name, detail: "seen by the client: rotate or replace it" });
     await reportSessions(run, review, findings);
+    reportPlugins(run, review, findings);
     await reportUnowned(run, review, findings);
     await reportUnownedTokens(run, review, { ...holdings, client });
   });
@@ -89,6 +91,19 @@ async function reportSessions({ report, within }: Offboarding, review: Review, f
       const detail = mount?.backend.lastingSessions;
       if (mount && detail)
         report.review({ kind: "sessions", name: report.pathOf(namespace, mount.entry.path), detail });
+    }
+  }
+}
+
+/** Lists the mounts of plugins, whose rows the server cannot read. */
+function reportPlugins({ report }: Offboarding, { services, tx }: Review, { holdings }: Findings): void {
+  for (const namespace of holdings.namespaces) {
+    for (const entry of services.mounts.all(tx, "read").of(namespace.id).state.mounts) {
+      if (entry.plugin === undefined) continue;
+      const detail = isAuthMount(entry)
+        ? "is a plugin, whose users and roles are not seen: remove those that the client has or has made"
+        : "is a plugin, of which only leases are seen: replace what else the client has read or set up there";
+      report.review({ kind: "plugin", name: report.pathOf(namespace, entry.path), detail });
     }
   }
 }

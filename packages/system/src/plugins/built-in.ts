@@ -21,8 +21,3 @@ export function isBuiltIn(server: Server, { type, name }: PluginName): boolean {
 export function builtInVersion({ version }: Server): string {
   return `v${version}+builtin.strongroom`;
 }
-
-/** True for a version that Vault's clients take for a built-in one. */
-export function isBuiltInVersion(version: string): boolean {
-  return version.split("+")[1]?.split(".").includes("builtin") === true;
-}

@@ -1,6 +1,6 @@
 /** `sys/plugins/catalog/:type/:name`: registers, shows and deletes one version of a plugin. */
 import { isDeepStrictEqual } from "node:util";
-import { listPlugins, randomUuid, readPlugin, writePlugin } from "@strongroom/core/common";
+import { isBuiltInVersion, listPlugins, randomUuid, readPlugin, writePlugin } from "@strongroom/core/common";
 import {
   type CoreServices,
   defineSystemPath,
@@ -10,7 +10,7 @@ import {
 } from "@strongroom/core/endpoint";
 import { nameTaken, refused, unsupported } from "@strongroom/logical";
 import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
-import { builtInVersion, isBuiltIn, isBuiltInVersion } from "./built-in.ts";
+import { builtInVersion, isBuiltIn } from "./built-in.ts";
 import { labelOf, NAME_FIELDS, type PluginName, pluginNameOf, pluginVersionOf } from "./plugin-name.ts";
 import { requireUnused } from "./plugin-users.ts";
 import { REGISTRATION_FIELDS, type Registration, registrationOf } from "./registration.ts";

@@ -27,7 +27,7 @@ const SHOWN_USERS = 5;
 
 /** Returns the plugin that a mount runs, with the version that its entry has stored. */
 export function pluginOfMount(entry: MountEntry): (PluginName & { readonly version: string }) | undefined {
-  const { plugin } = entry as { plugin?: { name: string; version: string } };
+  const { plugin } = entry;
   return plugin && { type: isAuthMount(entry) ? "auth" : "secret", name: plugin.name, version: plugin.version };
 }
 

@@ -1,7 +1,6 @@
 /** Reads and checks what a client registers. */
-import type { StoredVersion } from "@strongroom/core/common";
+import { isBuiltInVersion, type StoredVersion } from "@strongroom/core/common";
 import { type Fields, invalidField } from "@strongroom/logical";
-import { isBuiltInVersion } from "./built-in.ts";
 import { pluginVersionOf } from "./plugin-name.ts";
 
 export type Registration = Omit<StoredVersion, "revision">;

@@ -112,7 +112,9 @@ export class MemoryCluster {
     };
     const host = () => backups && { backups: backups(this.store) };
     this.leader = new TestNode(all, { ...options, ...host(), seed });
-    const follower = role && new TestNode(all, { ...options, ...host(), seed: seed + 1, background: false });
+    // On a shared store both nodes lead, so the follower must have no instances to run.
+    const plugins = rest.plugins && { ...rest.plugins, host: undefined };
+    const follower = role && new TestNode(all, { ...options, ...host(), plugins, seed: seed + 1, background: false });
     if (follower === undefined) this.nodes = [this.leader];
     else this.nodes = role === "leader" ? [this.leader, follower] : [follower, this.leader];
     [this.node] = this.nodes;

@@ -122,6 +122,7 @@ export interface TestNodeOptions {
   readonly version?: string;
   readonly store?: MemoryStore;
   readonly workers?: TestWorkerCalls;
+  readonly plugins?: CoreDependencies["plugins"];
   readonly limits?: Partial<BudgetLimits>;
   /** By default, a request or job fails if it reads too much without a pause. */
   readonly pauses?: PauseRule;
@@ -233,6 +234,7 @@ export class TestNode {
       seal: this.gate,
       cluster: this.cluster,
       workers: options.workers ?? new TestWorkerCalls(),
+      plugins: options.plugins,
       backups: options.backups ?? NO_BACKUP_HOST,
       isTemporary: options.isTemporary ?? true,
       backends,
