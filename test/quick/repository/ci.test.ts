@@ -22,13 +22,13 @@ function run(args: string[], failing = "none") {
 
 describe(".ci/run", () => {
   it("runs one part alone, and refuses an unknown one", () => {
-    expect(run(["quick"])).toMatchObject({ status: 0, calls: ["ci", "test"], failures: undefined });
+    expect(run(["quick"])).toMatchObject({ status: 0, calls: ["ci", "run test:quick"], failures: undefined });
     expect(run(["quik"])).toMatchObject({ status: 2, calls: [] });
   });
 
   it("goes on after failures, also in the background, and lists each with its command", () => {
     const { status, calls, stdout, failures } = run([], '"run check" | "run demo"');
-    expect([status, ...calls.slice(-2)]).toEqual([1, "test", "run test:services"]);
+    expect([status, ...calls.slice(-2)]).toEqual([1, "run test:quick", "run test:services"]);
     expect(stdout).toContain("== the last lines of env TEST_BUNDLE=1 npm run demo\nrepeat: one test\n\n== times");
     expect(failures).toBe(`.ci/run static
   npm run check    # exit code 3
