@@ -10,11 +10,11 @@ import {
   radiusFactory,
   userpassFactory,
 } from "@strongroom/auth";
-import type { BackendFactory } from "@strongroom/logical";
+import type { BackendFactory, DatabasePlugins } from "@strongroom/logical";
 import {
   awsFactory,
   cubbyholeFactory,
-  databaseFactory,
+  databaseFactoryWith,
   kubernetesFactory,
   kvFactory,
   ldapFactory,
@@ -28,7 +28,10 @@ import {
 type OnUse = typeof import("./backends-on-use.ts");
 
 /** `load` returns the module of the types that call providers. It is first called for a mount of such a type. */
-export function allBackends(load: () => OnUse = requireOnUse): readonly BackendFactory[] {
+export function allBackends(
+  load: () => OnUse = requireOnUse,
+  databasePlugins?: () => Promise<DatabasePlugins>,
+): readonly BackendFactory[] {
   const onUse = (category: BackendFactory["category"], type: string, name: keyof OnUse): BackendFactory => ({
     category,
     type,
@@ -40,7 +43,7 @@ export function allBackends(load: () => OnUse = requireOnUse): readonly BackendF
     userpassFactory,
     approleFactory,
     transitFactory,
-    databaseFactory,
+    databaseFactoryWith(databasePlugins),
     pkiFactory,
     rabbitmqFactory,
     awsFactory,

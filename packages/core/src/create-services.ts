@@ -59,6 +59,7 @@ import { VersionRecorder } from "./node/version-history.ts";
 import { pluginFactory } from "./plugins/plugin-backend.ts";
 import { PluginCalls } from "./plugins/plugin-calls.ts";
 import { PluginHost } from "./plugins/plugin-host.ts";
+import { databasePluginObstacle } from "./plugins/plugin-obstacle.ts";
 import { PasswordPolicyStore } from "./policies/password-policy-store.ts";
 import { PolicyStore } from "./policies/policy-store.ts";
 import { LeaseQuotas } from "./quotas/lease-quotas.ts";
@@ -103,7 +104,10 @@ export function createServices(
     keys,
     planner,
     (tx, mount) => changes.logOf(tx, mount),
-    (entry, plugin) => pluginFactory(entry, plugin, () => services.plugins),
+    {
+      factoryOf: (entry, plugin) => pluginFactory(entry, plugin, () => services.plugins),
+      obstacleIn: (tx, namespace) => databasePluginObstacle(identityRows, tx, namespace),
+    },
   );
   const identityRows = new IdentityRows(keys, (tx, scope) => planner.watcher(tx, scope, identityJobs));
   const identities = new Identities(

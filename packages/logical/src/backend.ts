@@ -162,6 +162,15 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   /** Accepts any parameters, so unknown ones cause no warning. */
   readonly takesArbitraryInput?: boolean;
   /**
+   * For a write whose object belongs to a plugin: returns a test for the parameters that the handler passes on from the body as
+   * they are. Those are neither converted nor reported as unknown. Receives the captures only.
+   */
+  forwardedInput?(
+    storage: RowReader,
+    body: LogicalRequest["body"],
+    fields: Fields<S>,
+  ): ((name: string, declared: FieldSchemas) => boolean) | undefined;
+  /**
    * An empty string counts as an absent field: the usual clients of the path send all fields. `duration`: only for fields
    * of that type, where an empty text or list has a meaning.
    */

@@ -53,9 +53,13 @@ interface NewField {
 
 /**
  * The call for `request.operation`, which the caller has resolved, on the matched path. Throws `LogicalError`:
- * unsupported_path, unsupported_operation, unsupported_media_type, invalid_field.
+ * unsupported_path, unsupported_operation, unsupported_media_type, invalid_field. Without `context`, no input is forwarded.
  */
-export function callOf(match: NamedMatch<PathDefinition> | undefined, request: LogicalRequest): Call {
+export function callOf(
+  match: NamedMatch<PathDefinition> | undefined,
+  request: LogicalRequest,
+  context?: Pick<RequestContext, "storage">,
+): Call {
   if (match === undefined || hasStraySlash(match.route.pattern, request)) {
     throw new LogicalError("unsupported_path", "unsupported path");
   }
@@ -64,7 +68,7 @@ export function callOf(match: NamedMatch<PathDefinition> | undefined, request: L
     throw new LogicalError("unsupported_operation", "unsupported operation");
   }
   if (request.operation === "patch") checkPatchType(request.contentType);
-  const { fields, warnings, newest } = collectFields(match, request);
+  const { fields, warnings, newest } = collectFields(match, request, context);
   return {
     definition,
     route: match.route,
@@ -90,7 +94,7 @@ export function dispatch(
   context: RequestContext,
   request: LogicalRequest,
 ): LogicalResponse | Promise<LogicalResponse> {
-  return runCall(callOf(backend.route(request.path), request), context);
+  return runCall(callOf(backend.route(request.path), request, context), context);
 }
 
 export function runCall(call: Call, context: RequestContext): LogicalResponse | Promise<LogicalResponse> {
@@ -127,14 +131,19 @@ function checkPatchType(contentType: string | undefined): void {
 export type FieldInputs = Pick<LogicalRequest, "operation" | "body" | "query">;
 
 /** Converts the fields of a request that may never run. Throws `LogicalError` invalid_field. */
-export function fieldsOf(match: RouteMatch<PathDefinition>, request: FieldInputs): Fields {
-  return collectFields(match, request).fields;
+export function fieldsOf(
+  match: RouteMatch<PathDefinition>,
+  request: FieldInputs,
+  context?: Pick<RequestContext, "storage">,
+): Fields {
+  return collectFields(match, request, context).fields;
 }
 
 /** Reads, lists and deletes use the query, writes the body. A capture wins over both. */
 function collectFields(
   match: RouteMatch<PathDefinition>,
   request: FieldInputs,
+  context: Pick<RequestContext, "storage"> | undefined,
 ): Pick<Call, "fields" | "warnings" | "newest"> {
   const { route, captures } = match;
   const values = new Map<string, FieldTypes[FieldType]>(captures);
@@ -144,7 +153,7 @@ function collectFields(
   const replaced: string[] = [];
   const warnings: string[] = [];
   let newest: NewField | undefined;
-  for (const [name, input] of inputs(request)) {
+  for (const [name, input] of ownInputs(match, request, context)) {
     if (name === "scan" && isScan(request)) continue;
     const schema = ownMember(route.fields, name);
     const captured = captures.get(name);
@@ -200,6 +209,18 @@ function policyWarnings(field: string, names: readonly string[]): readonly strin
 
 function textOf(input: FieldInput): unknown {
   return input instanceof JsonNode ? input.asString() : input;
+}
+
+/** Returns the inputs that the route does not forward. */
+function ownInputs(
+  { route, captures }: RouteMatch<PathDefinition>,
+  request: FieldInputs,
+  context: Pick<RequestContext, "storage"> | undefined,
+): Iterable<readonly [string, FieldInput]> {
+  const { body } = request;
+  if (route.forwardedInput === undefined || context === undefined || body === undefined) return inputs(request);
+  const isForwarded = route.forwardedInput(context.storage, body, new Fields(route.fields, captures, NOTHING));
+  return [...inputs(request)].filter(([name]) => isForwarded?.(name, route.fields) !== true);
 }
 
 function inputs({ operation, body, query }: FieldInputs): Iterable<readonly [string, FieldInput]> {

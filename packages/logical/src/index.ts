@@ -166,6 +166,18 @@ export {
   type PluginUse,
   type RegisteredPlugin,
 } from "./plugin.ts";
+export {
+  DatabasePluginError,
+  type DatabasePluginFailure,
+  type DatabasePlugins,
+  type PluginCreation,
+  type PluginCredential,
+  type PluginDatabaseConnection,
+  type PluginSetting,
+  type PluginSettings,
+  type PluginTarget,
+  type PluginUser,
+} from "./plugin-database.ts";
 export type {
   PluginAnswer,
   PluginBackends,

@@ -10,7 +10,7 @@ import type { LogicalStorage } from "./storage.ts";
 import type { Times } from "./times.ts";
 
 export interface PrepareContext extends Times {
-  readonly storage: Pick<LogicalStorage, "get" | "decoded" | "list" | "pacer" | "findPlugin">;
+  readonly storage: Pick<LogicalStorage, "get" | "decoded" | "list" | "pacer" | "findPlugin" | "pluginObstacle">;
   readonly mount: MountInfo;
   readonly entropy: Entropy;
   readonly kdf: PasswordHasher;

@@ -30,9 +30,9 @@ export interface Rotatable<Row> {
   set(row: Row, password: string, wait: Wait): OutsideChange<void>;
   /**
    * Tries a login when the repetition of an interrupted rotation is refused. True completes the rotation, and false drops its
-   * password. Without this hook, the rotation is repeated until `set` succeeds.
+   * password. Without this hook or its answer, the rotation is repeated until `set` succeeds.
    */
-  accepts?(row: Row, password: string, wait: Wait): Promise<boolean>;
+  accepts?(row: Row, password: string, wait: Wait): Promise<boolean | undefined>;
   /** Finds out by logins whether only the password of `row` works although `set` has succeeded, as on a replica that lags. */
   isLate?(row: Row, password: string, wait: Wait): Promise<boolean>;
   /** Says which password clients get while it is unknown which one the other system keeps. */

@@ -44,10 +44,12 @@ export interface LogicalStorage {
   readonly log?: ChangeLog | undefined;
   /** Absent unless the engine declares `pluginsInUse`. */
   readonly findPlugin?: FindPlugin | undefined;
+  /** Returns the reason why no plugin may run now, as on hold, if there is one. Absent as `findPlugin` is. */
+  readonly pluginObstacle?: (() => string | undefined) | undefined;
 }
 
 /** The part of storage that reads single rows. */
-export type RowReader = Pick<LogicalStorage, "get" | "decoded" | "findPlugin">;
+export type RowReader = Pick<LogicalStorage, "get" | "decoded" | "findPlugin" | "pluginObstacle">;
 
 export interface ListOptions {
   readonly after?: string;

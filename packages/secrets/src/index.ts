@@ -3,7 +3,7 @@
 export { awsFactory } from "./aws/backend.ts";
 export { azureFactory } from "./azure/backend.ts";
 export { cubbyholeFactory } from "./cubbyhole/backend.ts";
-export { databaseFactory } from "./database/backend.ts";
+export { databaseFactory, databaseFactoryWith } from "./database/backend.ts";
 export { gcpFactory } from "./gcp/backend.ts";
 export { kubernetesFactory } from "./kubernetes/backend.ts";
 export { kvFactory } from "./kv/backend.ts";

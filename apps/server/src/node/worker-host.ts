@@ -140,7 +140,7 @@ export class WorkerHost {
         reload: parts.reload,
       },
       backups,
-      backends: allBackends(),
+      backends: allBackends(undefined, () => plugins.databases()),
       budgets,
       clock,
       timers,

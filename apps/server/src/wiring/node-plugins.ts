@@ -1,6 +1,6 @@
 /** The plugins of one worker. Their package is loaded at the first use, so a server without plugins has none of it. */
 import { SealedError } from "@strongroom/barrier";
-import type { PluginBackends, PluginEntry } from "@strongroom/logical";
+import type { DatabasePlugins, PluginBackends, PluginEntry } from "@strongroom/logical";
 import type { PluginParts, PluginRuntime } from "@strongroom/plugins";
 
 type Backends = PluginBackends<PluginEntry>;
@@ -14,6 +14,7 @@ export class NodePlugins {
   readonly #parts: PluginParts;
   #loaded: Promise<Loaded> | undefined;
   #backends: Backends | undefined;
+  #databases: DatabasePlugins | undefined;
   #isClosed = false;
 
   constructor(parts: PluginParts) {
@@ -35,6 +36,13 @@ export class NodePlugins {
     const { library, runtime } = await this.load();
     this.#backends ??= library.pluginBackends(runtime);
     return this.#backends;
+  }
+
+  /** Returns what runs database plugins. Throws like `load`. */
+  async databases(): Promise<DatabasePlugins> {
+    const { library, runtime } = await this.load();
+    this.#databases ??= new library.PluginDatabases(runtime);
+    return this.#databases;
   }
 
   /** Ends all processes. A worker must wait for this, because no other thread collects their exit status. */

@@ -91,7 +91,11 @@ export const DEFAULT_TTLS: SystemTtls = {
   maxLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
 };
 
-type PluginSource = (entry: MountEntry, plugin: MountedPlugin) => BackendFactory;
+interface PluginSource {
+  factoryOf(entry: MountEntry, plugin: MountedPlugin): BackendFactory;
+  /** Returns the reason why no database plugin may run in a namespace, if there is one. */
+  obstacleIn(tx: Transaction, namespace: Namespace): string | undefined;
+}
 
 type LogSource = (tx: Transaction, mount: Mount) => LogicalStorage["log"];
 
@@ -101,7 +105,7 @@ export class Mounts {
   readonly #barrier: BarrierViews;
   readonly #planner: JobPlanner | undefined;
   readonly #logOf: LogSource | undefined;
-  readonly #pluginOf: PluginSource | undefined;
+  readonly #plugins: PluginSource | undefined;
   readonly #systemTtls: SystemTtls;
   readonly #lockouts: LockoutDefaults;
   /** By `CATEGORY/TYPE`: an auth method and a secrets engine may have the same type. */
@@ -132,9 +136,9 @@ export class Mounts {
     views: BarrierViews = barrier,
     planner?: JobPlanner,
     logOf?: LogSource,
-    pluginOf?: PluginSource,
+    plugins?: PluginSource,
   ) {
-    this.#pluginOf = pluginOf;
+    this.#plugins = plugins;
     this.#planner = planner;
     this.#logOf = logOf;
     this.#lockouts = lockouts;
@@ -306,7 +310,7 @@ export class Mounts {
 
   #factoryOf(entry: MountEntry): BackendFactory | undefined {
     const { path, type, plugin } = entry;
-    if (plugin !== undefined) return this.#pluginOf?.(entry, plugin);
+    if (plugin !== undefined) return this.#plugins?.factoryOf(entry, plugin);
     return this.#factories.get(`${path.startsWith("auth/") ? "auth" : "secret"}/${type}`);
   }
 
@@ -391,7 +395,8 @@ export class Mounts {
     );
     if (mount.backend.pluginsInUse !== undefined) {
       const find: FindPlugin = (type, name, version) => findPlugin(this.#barrier, tx, type, name, version);
-      Object.assign(view, { findPlugin: find });
+      const namespace = namespaceOf(tx);
+      Object.assign(view, { findPlugin: find, pluginObstacle: () => this.#plugins?.obstacleIn(tx, namespace) });
     }
     if (mount.backend.watchable === undefined) return view;
     const announce: LogicalStorage["announce"] = (changes, nowMs) =>

@@ -49,7 +49,7 @@ export class RunningMounts {
     };
   }
 
-  /** Releases the backends of the mounts that `table`, the committed one at this log index, has removed or changed. */
+  /** Releases the backends of the mounts that `table`, the committed one at this log index, has disabled or changed. */
   follow(table: MountParts, index: number): void {
     if (index < this.#tableIndex) return;
     const replaced = this.#table.parts.filter((part, at) => part !== table.parts[at]);
@@ -57,9 +57,11 @@ export class RunningMounts {
     this.#tableIndex = index;
     for (const { uuid } of entriesOf(...replaced.map(({ state }) => state))) {
       const mount = this.#running.get(uuid);
-      if (mount === undefined || this.#isCurrent(mount.entry)) continue;
-      this.#running.delete(uuid);
-      mount.backend.release?.();
+      if (mount === undefined) continue;
+      const isCurrent = this.#isCurrent(mount.entry);
+      if (!isCurrent) this.#running.delete(uuid);
+      // A mount in the trash keeps its backend, but no connection and no process of a plugin.
+      if (!isCurrent || table.enabled(uuid) === undefined) mount.backend.release?.();
     }
   }
 

@@ -137,7 +137,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   const resolved = state.once && resolvedRequest(state, target);
   const stored = state.once?.stored(tx, resolved);
   if (stored !== undefined) return { kind: "answer", result: stored };
-  const call = callOf(target.match, asked);
+  const call = callOf(target.match, asked, admitted.context);
   const need = unmetNeed(attempt, call);
   if (need !== undefined) return need;
   const watching = state.changes ? watchAdministrators(attempt, admitted, call) : undefined;

@@ -43,7 +43,7 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   const stored = once?.stored(tx);
   if (stored !== undefined) return { kind: "answer", result: stored };
   // Throws for an unknown path or operation and for an invalid field, which no approval would help.
-  const call = callOf(admitted.target.match, asked);
+  const call = callOf(admitted.target.match, asked, admitted.context);
   const { asksPolicies, rehearses = asksPolicies } = effectOf(call.route, asked.operation);
   if (rehearses && state.isRehearsal !== false) return rehearse(attempt, admitted, call);
   return services.gatekeeper.hold(gated).then((held) => {

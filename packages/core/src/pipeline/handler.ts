@@ -36,7 +36,7 @@ export async function prepare(
   { target, asked, context }: Admitted,
 ): Promise<Extract<Restart, { readonly reason: "prepared" }>> {
   await state.trail.written();
-  const { definition, fields } = callOf(target.match, asked);
+  const { definition, fields } = callOf(target.match, asked, context);
   const { deadlineMs, signal } = state.request;
   const { logger, metrics } = services.dependencies;
   const kdf = meter.hasher(services.dependencies.kdf);

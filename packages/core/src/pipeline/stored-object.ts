@@ -118,12 +118,9 @@ export async function affectedSecrets(
 ): Promise<readonly AffectedSecret[] | undefined> {
   const { services, target, tx } = write;
   if (target.kind !== "engine" || target.match === undefined) return undefined;
-  const fields = fieldsOf(target.match, request);
-  const secrets = await target.match.route.comparison?.secrets?.(
-    engineContextOf(write, target.engine),
-    fields,
-    request.operation,
-  );
+  const context = engineContextOf(write, target.engine);
+  const fields = fieldsOf(target.match, request, context);
+  const secrets = await target.match.route.comparison?.secrets?.(context, fields, request.operation);
   services.dependencies.barrier.answeredList(tx);
   return secrets;
 }

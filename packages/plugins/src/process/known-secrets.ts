@@ -1,5 +1,5 @@
 /** The secrets that a process was given, so that they can be removed from its errors and its log. */
-import type { Timers } from "@strongroom/runtime";
+import type { Cancel, Timers } from "@strongroom/runtime";
 
 /** A line of the log can arrive after the answer of its call. */
 const LINGER_MS = 10_000;
@@ -11,6 +11,8 @@ export class KnownSecrets {
   readonly #timers: Pick<Timers, "after">;
   /** The number of holders of each text. */
   readonly #texts = new Map<string, number>();
+  readonly #lingering = new Set<Cancel>();
+  #isClosed = false;
 
   constructor(timers: Pick<Timers, "after">) {
     this.#timers = timers;
@@ -22,12 +24,20 @@ export class KnownSecrets {
     for (const form of forms) this.#count(form, 1);
     let isReleased = false;
     return () => {
-      if (isReleased) return;
+      if (isReleased || this.#isClosed) return;
       isReleased = true;
-      this.#timers.after(LINGER_MS, () => {
+      const cancel: Cancel = this.#timers.after(LINGER_MS, () => {
+        this.#lingering.delete(cancel);
         for (const form of forms) this.#count(form, -1);
       });
+      this.#lingering.add(cancel);
     };
+  }
+
+  /** Ends the timers, when the process is gone. */
+  close(): void {
+    this.#isClosed = true;
+    for (const cancel of this.#lingering) cancel();
   }
 
   /** Replaces each stretch that secrets cover. They may overlap, so replacing one after the other could leave a part. */

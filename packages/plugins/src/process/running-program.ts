@@ -108,6 +108,7 @@ export class RunningProgram {
     this.#tree.signalAll("SIGKILL");
     await sleep(timers, LAST_OUTPUT_MS, drained.signal);
     for (const stream of child.stdio ?? []) stream?.destroy();
+    this.secrets.close();
     await folder.close();
     return exit;
   }

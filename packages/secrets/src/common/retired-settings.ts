@@ -88,6 +88,14 @@ export class RetiredSettings<T extends object> {
     return scanNames((folder) => storage.list(FOLDER + folder));
   }
 
+  /** Returns all retired settings, each with the name of its connection. */
+  async all(storage: LogicalStorage): Promise<readonly (readonly [connection: string, settings: T])[]> {
+    return flatMapPaced(storage.pacer, await this.names(storage), (name) => {
+      const row = this.#rows.read(storage, FOLDER + name);
+      return row === undefined ? [] : [[name.slice(0, name.indexOf("/")), row.settings] as const];
+    });
+  }
+
   /** Changes retired settings, unless `change` returns undefined. */
   update(storage: LogicalStorage, name: string, change: (settings: T) => T | undefined): void {
     const row = this.#rows.read(storage, FOLDER + name);

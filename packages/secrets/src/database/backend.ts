@@ -5,7 +5,8 @@
 import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB, scheduledRoot } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { RETIRED } from "./connection-account.ts";
-import { Connections } from "./connections.ts";
+import { pluginsOfConnections } from "./connection-plugin.ts";
+import { Connections, type LoadPlugins } from "./connections.ts";
 import { PLUGINS } from "./drivers/index.ts";
 import { currentPassword, EXPOSED_PASSWORD } from "./exposed-password.ts";
 import { connectionOf, extendUser, MOVED_USERS, renewGrant, revokeUser, usernameOf } from "./leased-user.ts";
@@ -19,15 +20,15 @@ import { pathStaticRoleList, pathStaticRoles } from "./path-static-roles.ts";
 import { rootRotationJob } from "./root-rotation.ts";
 import { staticRoleJob } from "./static-rotation.ts";
 
-export const databaseFactory: BackendFactory = {
-  type: "database",
-  category: "secret",
-  drivers: PLUGINS,
-  create: createBackend,
-};
+/** The engine with only the server's own drivers. */
+export const databaseFactory: BackendFactory = databaseFactoryWith(undefined);
 
-function createBackend(): Backend {
-  const connections = new Connections();
+export function databaseFactoryWith(loadPlugins: LoadPlugins | undefined): BackendFactory {
+  return { type: "database", category: "secret", drivers: PLUGINS, create: () => createBackend(loadPlugins) };
+}
+
+function createBackend(loadPlugins: LoadPlugins | undefined): Backend {
+  const connections = new Connections(loadPlugins);
   const root = scheduledRoot(pathConfig(connections), rootPassword(connections));
   return defineBackend({
     type: "database",
@@ -59,7 +60,7 @@ function createBackend(): Backend {
     usernameOf,
     exposures: exposureHooks(EXPOSED_PASSWORD),
     lastingSessions:
-      "open sessions stay on replicas, and for static roles until their next rotation: end them in the database",
+      "open sessions stay on replicas, with many plugins, and for static roles until their next rotation: end them in the database",
     jobs: [
       staticRoleJob(connections),
       rootRotationJob(connections),
@@ -69,6 +70,7 @@ function createBackend(): Backend {
       root.job,
     ],
     currentVersion: currentPassword,
+    pluginsInUse: async (storage) => pluginsOfConnections(storage, await RETIRED.all(storage)),
     release: () => connections.release(),
   });
 }

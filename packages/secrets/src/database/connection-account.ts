@@ -25,6 +25,12 @@ export function shownUrl(row: ConnectionRow): string {
   return redacted(row) ?? HIDDEN;
 }
 
+/** Whether `connection_url` has a password of its own, which a rotation would not replace. */
+export function hasPasswordInUrl(row: ConnectionRow): boolean {
+  const url = String(row.details["connection_url"] ?? "");
+  return url !== "" && (driverOf(row).hasPassword?.(url) ?? shownUrl(row) !== url);
+}
+
 /** The public part of a `connection_url`, as the driver of the connection reads it. That is at least the servers that it dials. */
 export function publicUrl(url: string, { field }: TextPlace): string | undefined {
   const details = { connection_url: url, username: field("username") || HIDDEN };
@@ -47,7 +53,7 @@ function parsed<T>(
 ): T | undefined {
   try {
     // Nothing is opened with these settings.
-    return read(driverOf(row.plugin), settingsOf({ name: "", row, mount: { mayUseNodeCredentials: true } }));
+    return read(driverOf(row), settingsOf({ name: "", row, mount: { mayUseNodeCredentials: true } }));
   } catch (error) {
     if (error instanceof LogicalError) return undefined;
     throw error;

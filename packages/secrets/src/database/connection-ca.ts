@@ -18,8 +18,8 @@ export function withCaInUse(
   fields: CaRuleFields & { has(name: string): boolean },
   change: { readonly before: ConnectionRow | undefined; readonly after: ConnectionRow },
 ): ConnectionRow {
-  const { plugin, details } = change.after;
-  const turnsOn = "tls" in driverOf(plugin).fields && !fields.has("tls") && DATABASE_CA.needsTls(fields, change);
+  const { details } = change.after;
+  const turnsOn = "tls" in driverOf(change.after).fields && !fields.has("tls") && DATABASE_CA.needsTls(fields, change);
   const after = turnsOn ? { ...change.after, details: { ...details, tls: true } } : change.after;
   DATABASE_CA.check(fields, { ...change, after });
   return after;
@@ -27,9 +27,10 @@ export function withCaInUse(
 
 function usesOfCas(row: ConnectionRow): readonly CaUse[] {
   const named = CA_FIELDS.filter((name) => row.details[name] && row.details[name] !== TERRAFORM_NO_CA);
-  if (named.length === 0) return [];
+  // A plugin alone knows what it does with a CA.
+  if (named.length === 0 || row.forwarded !== undefined) return [];
   const given = (names: readonly string[]) => Object.fromEntries(names.map((name) => [name, row.details[name]]));
-  const own = named.filter((name) => name === "tls_ca" || name in driverOf(row.plugin).fields);
+  const own = named.filter((name) => name === "tls_ca" || name in driverOf(row).fields);
   // The driver does not read the fields of other databases.
   if (own.length === 0) return [{ given: given(named), needs: "give it as tls_ca" }];
   return [{ given: given(own), needs: askDriver(row, (driver, settings) => driver.caNeeds?.(settings)) }];
@@ -40,7 +41,5 @@ function askDriver<T>(
   row: ConnectionRow,
   ask: (driver: DatabaseDriver, settings: ConnectionSettings) => T,
 ): T | undefined {
-  return orUndefined(() =>
-    ask(driverOf(row.plugin), settingsOf({ name: "", row, mount: { mayUseNodeCredentials: true } })),
-  );
+  return orUndefined(() => ask(driverOf(row), settingsOf({ name: "", row, mount: { mayUseNodeCredentials: true } })));
 }

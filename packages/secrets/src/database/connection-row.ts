@@ -4,6 +4,7 @@ import {
   type MountInfo,
   matchesGlob,
   NamedRows,
+  type PluginSettings,
   type RowReader,
   refused,
 } from "@strongroom/logical";
@@ -14,6 +15,8 @@ import { driverOf } from "./drivers/index.ts";
 export interface ConnectionRow {
   readonly plugin: string;
   readonly pluginVersion: string;
+  /** Present if `plugin` is one of the catalog: the settings that only it understands, as the client has sent them. */
+  readonly forwarded?: PluginSettings | undefined;
   /** Names or patterns with `*`. */
   readonly allowedRoles: readonly string[];
   readonly rootRotationStatements: readonly string[];
@@ -91,7 +94,7 @@ export function requireAllowed(row: ConnectionRow, role: string): void {
 export function checkConnection({ row, ...place }: Parameters<typeof settingsOf>[0]): void {
   // A wrong port or consistency only makes connections fail.
   const details = { ...row.details, ...(Number(row.details["port"]) > 0 && { port: 1 }), consistency: "" };
-  driverOf(row.plugin).check(settingsOf({ ...place, row: { ...row, details } }));
+  driverOf(row).check(settingsOf({ ...place, row: { ...row, details } }));
 }
 
 /** Returns the details, with the fields that keep the behaviour of a connection from an earlier release. */
@@ -103,7 +106,7 @@ export function detailsOf(row: ConnectionRow): ConnectionDetails {
     mount: { mayUseNodeCredentials: true },
   });
   // Settings that the driver refuses open no connection.
-  return { ...row.details, ...orUndefined(() => driverOf(row.plugin).earlierDetails?.(stored)) };
+  return { ...row.details, ...orUndefined(() => driverOf(row).earlierDetails?.(stored)) };
 }
 
 const MAX_OPEN = 4;
@@ -137,5 +140,6 @@ export function settingsOf(
     tls: Object.keys(tls).length === 0 ? undefined : tls,
     mayUseNodeCredentials: mount.mayUseNodeCredentials === true,
     extra: new Map(Object.entries(details).map(([field, value]) => [field, String(value)])),
+    ...(row.forwarded && { forwarded: row.forwarded }),
   };
 }

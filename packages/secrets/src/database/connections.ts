@@ -1,11 +1,30 @@
 /** The open connections of one worker, for one mount. */
-import { type EngineTransactions, OutsideChange, type Wait } from "@strongroom/logical";
-import { CONNECTIONS, type NamedConnection, requireConnection, settingsOf } from "./connection-row.ts";
+import {
+  type DatabasePlugins,
+  type EngineTransactions,
+  OutsideChange,
+  type PrepareContext,
+  type RowReader,
+  type Wait,
+} from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { pluginSettingsOf, runnablePlugin } from "./connection-plugin.ts";
+import {
+  CONNECTIONS,
+  type ConnectionRow,
+  type NamedConnection,
+  requireConnection,
+  settingsOf,
+} from "./connection-row.ts";
 import { isLoginRefused } from "./database-error.ts";
-import type { Database, DatabaseReader } from "./driver.ts";
+import type { Database, DatabaseReader, PluginHost } from "./driver.ts";
 import { driverOf } from "./drivers/index.ts";
 
-type Context = Pick<EngineTransactions, "entropy" | "mount">;
+type Context = Pick<EngineTransactions, "entropy" | "mount"> &
+  (Pick<PrepareContext, "storage"> | Pick<EngineTransactions, "read">);
+
+/** Loads the host of database plugins. */
+export type LoadPlugins = () => Promise<DatabasePlugins>;
 
 type Target = NamedConnection & { readonly isRetired?: boolean };
 
@@ -19,6 +38,12 @@ interface Held {
 export class Connections {
   /** By the connection's name. */
   readonly #held = new Map<string, Held>();
+  readonly #loadPlugins: LoadPlugins | undefined;
+  #releasePlugins = (): void => {};
+
+  constructor(loadPlugins?: LoadPlugins) {
+    this.#loadPlugins = loadPlugins;
+  }
 
   /** Runs `work`, which changes no user. Throws `DatabaseError` and what `work` throws. */
   read<T>(context: Context, target: Target, work: (database: DatabaseReader) => Promise<T>): Promise<T> {
@@ -53,9 +78,11 @@ export class Connections {
   }
 
   /** Logs in anew, and returns the password that works: the current or the pending one. Throws `DatabaseError`. */
-  async findPassword({ entropy, mount }: Context, { name, row }: NamedConnection, wait: Wait): Promise<string> {
+  async findPassword(context: Context, { name, row }: NamedConnection, wait: Wait): Promise<string> {
+    const { entropy, mount } = context;
+    const host = row.forwarded && (await this.#hostOf(context, row));
     const logIn = async (password: string): Promise<string> => {
-      const database = await driverOf(row.plugin).open(settingsOf({ name, row, mount }, password), entropy);
+      const database = await driverOf(row).open(settingsOf({ name, row, mount }, password), entropy, host);
       await database.verify(wait).finally(() => close(database));
       return password;
     };
@@ -69,17 +96,33 @@ export class Connections {
   release(): void {
     for (const held of this.#held.values()) replace(held);
     this.#held.clear();
+    this.#releasePlugins();
+  }
+
+  /** Asks the catalog at each use, so that a reload or a pin takes effect on every worker. Throws `LogicalError`. */
+  async #hostOf(context: Context, row: ConnectionRow): Promise<PluginHost> {
+    const find = (storage: RowReader) => runnablePlugin(storage, row);
+    const plugin = "read" in context ? await context.read(find) : find(context.storage);
+    const plugins = await present(this.#loadPlugins, "a server with a catalog runs plugins")();
+    const mountUuid = context.mount.uuid;
+    this.#releasePlugins = () => plugins.release(mountUuid);
+    // Only a login tells which password of an open rotation works.
+    const logsIn = row.unverified !== true || row.rotation !== undefined;
+    return { plugins, plugin, mountUuid, logsIn, ...pluginSettingsOf(row) };
   }
 
   /** While the password of the connection is being rotated, the database may have either one. */
   async #withEitherPassword<T>(
-    { entropy, mount }: Context,
+    context: Context,
     { name, row, isRetired = false }: Target,
     work: (database: Database) => Promise<T>,
   ): Promise<T> {
-    const { plugin, revision, rotation } = row;
+    const { entropy, mount } = context;
+    const { rotation } = row;
+    const host = row.forwarded && (await this.#hostOf(context, row));
+    const revision = row.revision + (host?.plugin.revision ?? "");
     const key = isRetired ? `${name}/retired` : name;
-    const open = (password: string) => driverOf(plugin).open(settingsOf({ name, row, mount }, password), entropy);
+    const open = (password: string) => driverOf(row).open(settingsOf({ name, row, mount }, password), entropy, host);
     try {
       return await this.#use(key, { revision, open: () => open(row.password) }, work);
     } catch (error) {

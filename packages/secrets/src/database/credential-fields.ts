@@ -44,9 +44,9 @@ export function mergeCredential(before: CredentialConfig, fields: Fields<Credent
 }
 
 /** Throws `LogicalError` if the database of the connection has no credentials of this type. */
-export function requireSupported({ plugin }: ConnectionRow, { type }: CredentialConfig): void {
-  if (driverOf(plugin).credentialTypes.some((name) => name === type)) return;
-  throw refused(`unsupported credential_type: "${type}" for ${plugin}`);
+export function requireSupported(row: ConnectionRow, { type }: CredentialConfig): void {
+  if (driverOf(row).credentialTypes.some((name) => name === type)) return;
+  throw refused(`unsupported credential_type: "${type}" for ${row.plugin}`);
 }
 
 export function shownCredential(credential: CredentialConfig): { readonly [name: string]: JsonValue } {

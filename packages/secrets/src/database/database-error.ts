@@ -6,6 +6,12 @@ export interface Progress {
   unchanged: boolean;
 }
 
+interface DatabaseErrorOptions extends Progress {
+  readonly loginRefused?: boolean;
+  /** The error of a plugin. */
+  readonly cause?: LogicalError;
+}
+
 export class DatabaseError extends LogicalError {
   /** The message without the name of the connection. */
   readonly reason: string;
@@ -13,8 +19,10 @@ export class DatabaseError extends LogicalError {
   /** Whether the database refused the username or password of the connection. */
   readonly loginRefused: boolean;
 
-  constructor(connection: string, reason: string, options: Progress & { readonly loginRefused?: boolean }) {
-    super("external_error", `database connection "${connection}": ${reason}`);
+  constructor(connection: string, reason: string, options: DatabaseErrorOptions) {
+    const { cause } = options;
+    const retry = cause?.retryAfterMs !== undefined && { retryAfterMs: cause.retryAfterMs };
+    super("external_error", `database connection "${connection}": ${reason}`, { cause, ...retry });
     this.reason = reason;
     this.outcome = options.unchanged ? "not-done" : "unknown";
     this.loginRefused = options.loginRefused ?? false;

@@ -3,7 +3,15 @@
  * and a run of the contract tests in `testing/driver-contract.ts`.
  */
 
-import type { FieldSchemas, Mend, OpenSetting, Wait } from "@strongroom/logical";
+import type {
+  DatabasePlugins,
+  FieldSchemas,
+  Mend,
+  OpenSetting,
+  PluginSettings,
+  RegisteredPlugin,
+  Wait,
+} from "@strongroom/logical";
 import type { CaUse, Entropy } from "@strongroom/runtime";
 
 /** The settings of `config/:name` that concern the database. */
@@ -25,6 +33,20 @@ export interface ConnectionSettings {
   readonly mayUseNodeCredentials?: boolean;
   /** Further fields of `config/:name` that the driver lists in `fields`. */
   readonly extra: ReadonlyMap<string, string>;
+  /** The settings that only a plugin of the catalog understands. */
+  readonly forwarded?: PluginSettings | undefined;
+}
+
+/** What the driver for the catalog's plugins needs besides the settings. */
+export interface PluginHost {
+  readonly plugins: DatabasePlugins;
+  readonly plugin: RegisteredPlugin;
+  readonly mountUuid: string;
+  /** All that the plugin gets besides the login, and the texts in it that may be secret. */
+  readonly settings: PluginSettings;
+  readonly secrets: readonly string[];
+  /** False if the plugin is not to try the connection's login, because its trial may need rights that the user lacks. */
+  readonly logsIn: boolean;
 }
 
 interface TlsSettings {
@@ -51,6 +73,10 @@ export interface DatabaseUser {
   /** The result of the driver's `databaseOf` when the user was created. */
   readonly database?: string | undefined;
   readonly credential?: Credential;
+  /** The name of the role that the user is created for. */
+  readonly role?: string;
+  /** True if the creation of the user has failed, and dropping it has been tried for some time. */
+  readonly mayBeMissing?: boolean;
 }
 
 /** A user with the credential that it is to get. */
@@ -79,6 +105,8 @@ export interface Change extends Wait {
   readonly warn?: (text: string) => void;
   /** True if the user's sessions are ended after the change. A driver may then end those that would block it. */
   readonly endsSessions?: boolean;
+  /** Receives the name of a new user, if a plugin has chosen another than the given one. */
+  readonly rename?: (username: string) => void;
 }
 
 /** A kind of database. */
@@ -88,6 +116,8 @@ export interface DatabaseDriver {
   readonly credentialTypes: readonly CredentialType[];
   /** False if the driver sends the name and the password itself, whatever the statements say. */
   readonly fillsPlaceholders?: false;
+  /** Set for the driver of the catalog's plugins. It cannot tell why a call has failed, and shows no privileges. */
+  readonly isExternal?: true;
   /** The default of `username_template`. */
   readonly usernameTemplate: string;
   /** Further fields of `config/:name`. */
@@ -112,8 +142,10 @@ export interface DatabaseDriver {
   databaseOf?(creation: readonly string[]): string;
   /** Hides the passwords that are written out in a `connection_url` that has passed `check`. */
   redact(connectionUrl: string): string;
+  /** Whether a password is written out in it. By default, that is so if `redact` changes it. */
+  hasPassword?(connectionUrl: string): boolean;
   /** Loads the client library. Connections are opened when they are needed. */
-  open(settings: ConnectionSettings, entropy: Entropy): Promise<Database>;
+  open(settings: ConnectionSettings, entropy: Entropy, host?: PluginHost): Promise<Database>;
 }
 
 /**

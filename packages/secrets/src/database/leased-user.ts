@@ -21,6 +21,8 @@ import { ROLES, type RoleRow } from "./role-row.ts";
 
 /** The user is still there when the lease is revoked, and shortly after the client has stopped using it. */
 const GRACE_MS = 5000;
+/** For this long a failure to drop an unconfirmed user counts as an outage. */
+const UNCONFIRMED_TRIALS_MS = 120_000;
 
 type LeasedUser = {
   readonly role: string;
@@ -30,6 +32,8 @@ type LeasedUser = {
   readonly server?: string;
   /** The database that has the user, if the driver names one. */
   readonly database?: string;
+  /** Set until a plugin has reported the user's creation. A plugin may fail to drop a user that does not exist. */
+  readonly isUnconfirmed?: true;
   /** The role's statements when the lease was made. They count if the role was deleted or moved to another connection. */
   readonly revocation: readonly string[];
   readonly renewal: readonly string[];
@@ -37,7 +41,7 @@ type LeasedUser = {
 
 export function grantOf(
   role: RoleRow,
-  identity: Pick<LeasedUser, "role" | "username" | "server" | "database">,
+  identity: Pick<LeasedUser, "role" | "username" | "server" | "database" | "isUnconfirmed">,
 ): LeaseGrant {
   const { connection, revocation, renewal } = role;
   return {
@@ -55,7 +59,7 @@ export const MOVED_USERS: ImportedLeaseHooks = {
     const name = data.required("role");
     const stored = ROLES.read(storage, name);
     const connection = data.text("db_name") || (stored?.connection ?? data.required("db_name"));
-    const driver = driverOf(requireConnection(storage, connection).plugin);
+    const driver = driverOf(requireConnection(storage, connection));
     const role = stored?.connection === connection ? stored : undefined;
     return {
       role: name,
@@ -114,14 +118,15 @@ export async function extendUser(
 
 export async function revokeUser(context: RevokeContext, lease: HeldLease, connections: Connections): Promise<void> {
   const { storage, signal } = context;
-  const { role, username, database: home, connection, revocation } = lease.internal as LeasedUser;
+  const { role, username, database: home, connection, revocation, isUnconfirmed } = lease.internal as LeasedUser;
+  const mayBeMissing = isUnconfirmed === true && context.nowMs >= lease.issueTimeMs + UNCONFIRMED_TRIALS_MS;
   const current = ROLES.read(storage, role);
   const statements = current?.connection === connection ? current.revocation : revocation;
   const warn = (text: string): void => context.warn(text);
   const hasSettings = await RETIRED.revoke(storage, lease, (row, isCurrent) =>
     connections
       .change(context, { name: connection, row, isRetired: !isCurrent }, (database) =>
-        database.dropUser({ username, database: home }, statements, { ...boundedWait(signal), warn }),
+        database.dropUser({ username, database: home, mayBeMissing }, statements, { ...boundedWait(signal), warn }),
       )
       .orRepeated(),
   );

@@ -27,6 +27,6 @@ export function credentialWarnings(field: string, missing: string | undefined): 
 }
 
 /** Without statements, the driver's own apply. */
-function areFilled({ plugin }: ConnectionRow, texts: readonly string[]): boolean {
-  return driverOf(plugin).fillsPlaceholders !== false && texts.some((text) => text.trim() !== "");
+function areFilled(row: ConnectionRow, texts: readonly string[]): boolean {
+  return driverOf(row).fillsPlaceholders !== false && texts.some((text) => text.trim() !== "");
 }

@@ -8,6 +8,7 @@ import {
   type FieldSchemas,
   type Fields,
   LogicalError,
+  type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
   nameTaken,
@@ -22,10 +23,11 @@ import {
   withWarnings,
 } from "@strongroom/logical";
 import { makeUsername, sampleInput } from "../common/username-template.ts";
-import { accountOf, RETIRED, shownUrl } from "./connection-account.ts";
+import { accountOf, hasPasswordInUrl, RETIRED } from "./connection-account.ts";
 import { DATABASE_CA, withCaInUse } from "./connection-ca.ts";
 import { CLOUD_SQL_ONLY, DETAIL_FIELDS, mergeDetails, shownDetails } from "./connection-fields.ts";
 import { CONNECTION_FORM } from "./connection-form.ts";
+import { chosenPlugin, isPluginSetting, mergePlugin, shownPluginSettings } from "./connection-plugin.ts";
 import {
   CONNECTIONS,
   type ConnectionRow,
@@ -48,12 +50,11 @@ const FIELDS = {
   plugin_name: {
     type: "string",
     choices: PLUGINS,
-    description: "The kind of database, such as postgresql-database-plugin.",
+    description: "The kind of database, such as postgresql-database-plugin, or a database plugin of the catalog.",
   },
   plugin_version: {
     type: "string",
-    lacking: "no-effect",
-    description: "Drivers are part of the server.",
+    description: "The version of a plugin of the catalog (default: the one without a version, else the newest).",
   },
   verify_connection: {
     type: "bool",
@@ -93,6 +94,12 @@ const FIELDS = {
 
 type Given = Fields<typeof FIELDS>;
 
+interface Write {
+  readonly fields: Given;
+  /** It has the settings of a plugin. */
+  readonly body: LogicalRequest["body"];
+}
+
 /** What the settings were checked against. */
 interface Prepared {
   readonly revision: string;
@@ -123,8 +130,9 @@ export function pathConfig(connections: Connections): PathDefinition {
   const write = {
     summary: "Configure the connection. Fields that are not given keep their values.",
     longestMs: OUTSIDE_LIMIT_MS,
-    prepare: (context: PrepareContext, _request: unknown, fields: Given) => verify(context, fields, connections),
-    handler: (context: RequestContext, _request: unknown, fields: Given) => configure(context, fields),
+    prepare: (context: PrepareContext, { body }: LogicalRequest, fields: Given) =>
+      verify(context, { fields, body }, connections),
+    handler: (context: RequestContext, { body }: LogicalRequest, fields: Given) => configure(context, { fields, body }),
   };
   return definePath({
     pattern: "config/:name",
@@ -133,6 +141,8 @@ export function pathConfig(connections: Connections): PathDefinition {
     trash: TRASHED_CONNECTION,
     form: CONNECTION_FORM,
     fields: FIELDS,
+    forwardedInput: (storage, body, fields) =>
+      chosenPlugin(storage, CONNECTIONS.read(storage, nameOf(fields)) ?? NEW_CONNECTION, body) && isPluginSetting,
     existence: CONNECTIONS.existence(nameOf),
     operations: {
       create: write,
@@ -153,7 +163,7 @@ export const pathConfigList: PathDefinition = CONNECTIONS.listPath("config");
 /** The settings after the request. Throws `LogicalError` if they are refused. */
 function merge(
   { storage, mount, nowMs }: Pick<PrepareContext, "storage" | "mount" | "nowMs">,
-  fields: Given,
+  { fields, body }: Write,
 ): ConnectionRow {
   const name = nameOf(fields);
   const old = CONNECTIONS.read(storage, name) ?? NEW_CONNECTION;
@@ -169,6 +179,7 @@ function merge(
     ...(pending && { rotation: { password: pending, busyUntilMs: 0, isImported: true } }),
     plugin: fields.get("plugin_name") ?? old.plugin,
     pluginVersion: fields.get("plugin_version") ?? old.pluginVersion,
+    ...mergePlugin(storage, { old, body, declared: fields.schemas }),
     allowedRoles: fields.get("allowed_roles") ?? old.allowedRoles,
     rootRotationStatements: fields.get("root_rotation_statements") ?? old.rootRotationStatements,
     passwordPolicy: fields.get("password_policy") ?? old.passwordPolicy,
@@ -182,11 +193,12 @@ function merge(
   return after;
 }
 
-async function verify(context: PrepareContext, fields: Given, connections: Connections): Promise<Prepared> {
+async function verify(context: PrepareContext, write: Write, connections: Connections): Promise<Prepared> {
   const { storage } = context;
+  const { fields } = write;
   const name = nameOf(fields);
   const before = CONNECTIONS.read(storage, name);
-  const row = merge(context, fields);
+  const row = merge(context, write);
   const account = accountOf(row);
   const keepsAccount = before !== undefined && isDeepStrictEqual(accountOf(before), account);
   const owners = !keepsAccount && { owners: await checkOwners(storage, { name, connection: row }, [account.username]) };
@@ -201,9 +213,9 @@ async function verify(context: PrepareContext, fields: Given, connections: Conne
   return { revision: row.revision, ...owners };
 }
 
-function configure(context: RequestContext, fields: Given): LogicalResponse {
-  const name = nameOf(fields);
-  const row = merge(context, fields);
+function configure(context: RequestContext, write: Write): LogicalResponse {
+  const name = nameOf(write.fields);
+  const row = merge(context, write);
   const template = String(row.details["username_template"] ?? "");
   if (template !== "") makeUsername(template, sampleInput(context));
   const prepared = context.prepared as Prepared | undefined;
@@ -211,8 +223,8 @@ function configure(context: RequestContext, fields: Given): LogicalResponse {
   if (prepared.owners !== undefined && !addOwner(context, [accountOf(row).username], prepared.owners))
     return NEEDS_PREPARE;
   RETIRED.replace(context, () => writeConnection(context, name, row), name);
-  const check = () => driverOf(row.plugin).check(settingsOf({ name, row, mount: context.mount }));
-  const hasPassword = row.details["connection_url"] && shownUrl(row) !== row.details["connection_url"];
+  const check = () => driverOf(row).check(settingsOf({ name, row, mount: context.mount }));
+  const hasPassword = hasPasswordInUrl(row);
   return withWarnings({ kind: "empty" }, warningsOf("Connections", check).concat(hasPassword ? PASSWORD_IN_URL : []));
 }
 
@@ -226,10 +238,12 @@ function remove(context: RequestContext, name: string): LogicalResponse {
 }
 
 function shown(row: ConnectionRow) {
+  const forwarded = row.forwarded && shownPluginSettings(row.forwarded);
   return {
     plugin_name: row.plugin,
     plugin_version: row.pluginVersion,
-    connection_details: shownDetails(row),
+    connection_details: { ...shownDetails(row), ...forwarded?.shown },
+    ...(forwarded?.hidden.length && { hidden_details: forwarded.hidden }),
     ...DATABASE_CA.shown(row),
     allowed_roles: row.allowedRoles,
     root_credentials_rotate_statements: row.rootRotationStatements,

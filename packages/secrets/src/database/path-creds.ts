@@ -58,7 +58,7 @@ function create(
   const row = requireConnection(storage, role.connection);
   requireAllowed(row, name);
   requireSupported(row, role.credential);
-  const driver = driverOf(row.plugin);
+  const driver = driverOf(row);
   const home = driver.databaseOf && { database: driver.databaseOf(role.creation) };
   const template =
     role.credential.settings["common_name_template"] ||
@@ -67,6 +67,7 @@ function create(
   const displayName = request.caller?.displayName ?? "";
   const username = makeUsername(template, { displayName, roleName: name, nowMs, entropy });
   const password = role.credential.type === "password" ? newPassword(context, row, role.credential) : undefined;
+  const identity = { role: name, username, ...home, ...RETIRED.markOf(row) };
   // Keys and certificates take too long for the transaction.
   const newCredential = async (effect: EffectContext, expiresAtMs: number) => {
     if (role.credential.type === "client_certificate") {
@@ -83,16 +84,21 @@ function create(
     const { credential, data } = await newCredential(effect, expiresAtMs).catch((error: unknown) => {
       throw error instanceof LogicalError ? new NoEffectError(error) : error;
     });
-    const user = { username, expiresAtMs, credential };
+    const user = { username, role: name, expiresAtMs, credential };
+    let created = username;
+    const rename = (chosen: string): void => {
+      created = chosen;
+    };
     const warnings: string[] = [];
-    const change = { ...boundedWait(effect.signal), warn: (text: string) => warnings.push(text) };
+    const change = { ...boundedWait(effect.signal), rename, warn: (text: string) => warnings.push(text) };
     const target = { name: role.connection, row };
     await connections.changeCurrent(effect, target, (db) => db.createUser(user, statements, change)).orRevoked();
-    const login = { username, password: credential.value, ...home };
+    if (driver.isExternal) effect.amendLease(grantOf(role, { ...identity, username: created }).internal);
+    const login = { username: created, password: credential.value, ...home };
     const logIn = (wait: Wait) => connections.read(effect, target, (database) => database.logIn(login, wait));
     if (role.verifiesLogin && password !== undefined) warnings.push(...(await awaitLogin(effect, logIn)));
-    return { kind: "data", data: { username, ...data }, ...(warnings.length > 0 && { warnings }) };
+    return { kind: "data", data: { username: created, ...data }, ...(warnings.length > 0 && { warnings }) };
   };
-  const lease = grantOf(role, { role: name, username, ...home, ...RETIRED.markOf(row) });
+  const lease = grantOf(role, { ...identity, ...(driver.isExternal && { isUnconfirmed: true }) });
   return { kind: "effect", lease, run };
 }

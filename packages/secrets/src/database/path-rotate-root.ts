@@ -8,7 +8,7 @@ import {
   type RootCredential,
   refused,
 } from "@strongroom/logical";
-import { shownUrl } from "./connection-account.ts";
+import { hasPasswordInUrl } from "./connection-account.ts";
 import { type ConnectionRow, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
@@ -59,7 +59,7 @@ function checkRotatable(row: ConnectionRow): void {
   if (String(row.details["username"] ?? "") === "") throw refuse("no username in configuration");
   const url = String(row.details["connection_url"] ?? "");
   if (url !== "" && !/\{\{\s*password\s*\}\}/.test(url)) throw refuse("the connection_url has no {{password}}");
-  if (url !== "" && shownUrl(row) !== url) throw refuse("the connection_url has another password beside {{password}}");
+  if (hasPasswordInUrl(row)) throw refuse("the connection_url has another password beside {{password}}");
   if (missingCredential(row, row.rootRotationStatements, "password"))
     throw refuse("root_rotation_statements have no {{password}}");
 }

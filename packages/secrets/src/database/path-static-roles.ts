@@ -44,6 +44,7 @@ import {
   shownCredential,
 } from "./credential-fields.ts";
 import { newPassword, newRsaKey } from "./credentials.ts";
+import { driverOf } from "./drivers/index.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
 import { warnAboutUsers } from "./login-check.ts";
 import { credentialWarnings, missingCredential } from "./missing-placeholders.ts";
@@ -216,6 +217,9 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   const row = requireConnection(storage, role.connection);
   requireAllowed(row, name);
   requireSupported(row, role.credential);
+  if (role.alternate !== undefined && driverOf(row).isExternal) {
+    throw refused("a plugin does not show whether two users have the same privileges, so it has no alternate_username");
+  }
   if (ROLES.read(storage, name) !== undefined) throw namesAreUnique();
   const prepared = context.prepared as Prepared | undefined;
   if (before?.connection !== role.connection || before.alternate?.username !== role.alternate?.username) {

@@ -14,6 +14,7 @@ import { CONNECTIONS, type ConnectionRow, type NamedConnection, writeConnection 
 import type { Connections } from "./connections.ts";
 import { PASSWORD } from "./credential-config.ts";
 import { newSecretLater } from "./credentials.ts";
+import { driverOf } from "./drivers/index.ts";
 
 interface Parts extends NamedConnection {
   readonly connections: Connections;
@@ -63,6 +64,8 @@ export async function rotateRoot(context: EngineTransactions, parts: Parts): Pro
       );
     },
     async accepts(row, password, wait) {
+      // A plugin may report a login that it has not tried.
+      if (driverOf(row).isExternal) return undefined;
       // A login proves nothing while a new primary can undo the change.
       await connections.read(context, { name, row }, async (database) => database.requireMajority?.(wait));
       return (await connections.findPassword(context, { name, row }, wait)) === password;

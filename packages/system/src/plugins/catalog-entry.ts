@@ -121,6 +121,8 @@ async function deregister(
   await requireUnused(services, tx, plugin, version);
   const { revision: _, ...registration } = stored;
   const value: TrashedPlugin = { ...named, registration };
+  // A connection that is written meanwhile is not seen. Its requests then name the missing entry, which the trash keeps.
+  services.dependencies.barrier.answeredList(tx);
   putInTrash?.(tx, { paths: [`plugins/catalog/${named.type}/${named.name}`], value });
   writePlugin(services.namespaceKeys, tx, { ...plugin, versions: plugin.versions.filter((each) => each !== stored) });
 }

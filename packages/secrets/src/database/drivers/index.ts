@@ -1,9 +1,10 @@
 /** The kinds of databases. Add a driver here. */
 import { invalidField } from "@strongroom/logical";
-import type { DatabaseDriver } from "../driver.ts";
+import type { ConnectionSettings, DatabaseDriver } from "../driver.ts";
 import { cassandraDriver } from "./cassandra/driver.ts";
 import { mongodbDriver } from "./mongodb/driver.ts";
 import { legacyMysqlDriver, mysqlDriver } from "./mysql/driver.ts";
+import { pluginDriver } from "./plugin/driver.ts";
 import { postgresqlDriver } from "./postgresql/driver.ts";
 import { redisDriver } from "./redis/driver.ts";
 
@@ -22,9 +23,12 @@ const BY_PLUGIN: ReadonlyMap<string, DatabaseDriver> = new Map(
 
 export const PLUGINS: readonly string[] = [...BY_PLUGIN.keys()];
 
-/** The driver for a `plugin_name`. Throws `LogicalError`. */
-export function driverOf(plugin: string): DatabaseDriver {
-  const driver = BY_PLUGIN.get(plugin);
+/** The driver of a connection. Throws `LogicalError`. */
+export function driverOf({
+  plugin,
+  forwarded,
+}: { readonly plugin: string } & Pick<ConnectionSettings, "forwarded">): DatabaseDriver {
+  const driver = forwarded === undefined ? BY_PLUGIN.get(plugin) : pluginDriver;
   if (driver !== undefined) return driver;
   if (plugin === "") throw invalidField("empty plugin name");
   const names = PLUGINS.join(", ");
