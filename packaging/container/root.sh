@@ -26,6 +26,10 @@ for library in $libraries; do
 done
 cp /etc/os-release "$root/etc/os-release"
 
+# The programs of plugins go here. They do not know the authorities that are built into Node, and look for this file.
+install -d "$root/usr/local/libexec/strongroom" "$root/etc/ssl/certs"
+"$node" -p 'tls.rootCertificates.join("\n")' >"$root/etc/ssl/certs/ca-certificates.crt"
+
 # The command starts without a shell or env.
 command=$root/opt/strongroom/lib/bin/strongroom.js
 sed -i '1s|.*|#!/usr/local/bin/node --|' "$command"

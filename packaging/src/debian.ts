@@ -52,7 +52,7 @@ Architecture: ${architecture}
 Maintainer: The Strongroom authors
 Installed-Size: ${kibibytes}
 Depends: libatomic1, libc6 (>= 2.28), libgcc-s1, libstdc++6, passwd
-Recommends: logrotate, systemd
+Recommends: ca-certificates, logrotate, systemd
 Section: admin
 Priority: optional
 Description: Distributed, highly available secrets server

@@ -9,6 +9,7 @@ import { KV_COMMANDS } from "./commands/kv/group.ts";
 import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
 import { RAFT_COMMANDS } from "./commands/operator/raft/group.ts";
 import { GROUP_COMMANDS, INVITE_COMMANDS } from "./commands/people/group.ts";
+import { PLUGIN_COMMANDS } from "./commands/plugin/group.ts";
 import { POLICY_COMMANDS } from "./commands/policy/group.ts";
 import { ROLLOUT_COMMANDS } from "./commands/rollout/group.ts";
 import { TRASH_COMMANDS } from "./commands/trash/group.ts";
@@ -391,6 +392,7 @@ export const COMMANDS: Commands = {
     summary: "Check whether one issuer signed another",
     load: async () => (await import("./commands/pki/verify-sign.ts")).pkiVerifySign,
   },
+  ...PLUGIN_COMMANDS,
   ...POLICY_COMMANDS,
   "print token": {
     summary: "Print the token that commands use",

@@ -15,7 +15,7 @@ export {
 } from "./file-rights.ts";
 export { isIgnored } from "./ignored-signals.ts";
 export { requireLinux, requireUnix, SYSTEM, SystemError } from "./name.ts";
-export { fileKey, portablePath, STANDARD_INPUT_PATH } from "./paths.ts";
+export { fileKey, PLUGIN_DIRECTORY, portablePath, STANDARD_INPUT_PATH } from "./paths.ts";
 export {
   createPrivateDirectory,
   createPrivateFile,

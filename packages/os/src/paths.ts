@@ -13,3 +13,6 @@ export function fileKey(name: string): string {
 export function portablePath(path: string): string {
   return path.replaceAll(sep, "/");
 }
+
+/** The default `plugin_directory` of a server. Only root can put a program there, and an upgrade leaves it alone. */
+export const PLUGIN_DIRECTORY = "/usr/local/libexec/strongroom";

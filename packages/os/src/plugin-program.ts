@@ -10,7 +10,7 @@ interface Program {
   readonly sha256: string;
 }
 
-/** The node cannot run a program. The message names the file, but not the directory, because tenants may see it. */
+/** The node cannot run a program. */
 export class PluginProgramError extends Error {}
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -53,10 +53,13 @@ async function locate(
   directory: string | undefined,
   command: string,
 ): Promise<{ readonly path: string; readonly stats: BigIntStats }> {
-  if (directory === undefined) throw new PluginProgramError("the node's configuration has no plugin_directory");
+  if (directory === undefined)
+    throw new PluginProgramError("a development server needs -dev-plugin-dir to run plugins");
   const name = JSON.stringify(command);
-  const root = await realpath(directory).catch(failWith("the node's plugin_directory cannot be opened"));
-  const path = await realpath(join(root, command)).catch(failWith(`plugin_directory has no file ${name}`));
+  const root = await realpath(directory).catch(failWith(`the node cannot open its plugin_directory ${directory}`));
+  const path = await realpath(join(root, command)).catch(
+    failWith(`the node's plugin_directory ${directory} has no file ${name}`),
+  );
   // A link may lead to a folder inside, as in a volume of Kubernetes.
   const below = relative(root, path);
   if (isAbsolute(below) || below.split(sep)[0] === "..")

@@ -203,6 +203,9 @@ server:
   # Variables from secrets. An example of an item: `{ envName: AWS_SECRET_ACCESS_KEY, secretName: kms, secretKey: secret
   # }`
   extraSecretEnvironmentVars: []
+  # The source of a volume with the programs of plugins, which becomes the server's `plugin_directory`. An example:
+  # `{ persistentVolumeClaim: { claimName: plugins } }`
+  plugins: {}
   # More volumes of the pods, such as one with a company's CA.
   volumes: []
   # The container's mounts of those volumes.

@@ -5,6 +5,7 @@ import { accessSync, chmodSync, chownSync, constants, existsSync, mkdirSync, rea
 import { createServer } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
+import { PLUGIN_DIRECTORY } from "@strongroom/os";
 import { LocalError } from "../errors.ts";
 import { SETUP_PHASES, type SetupPhase } from "./plan.ts";
 
@@ -15,6 +16,7 @@ export interface Layout {
   readonly data: string;
   readonly logs: string;
   readonly backups: string;
+  readonly plugins: string;
 }
 
 /** The user of the server. */
@@ -33,6 +35,7 @@ const SYSTEM: Layout = {
   data: "/var/lib/strongroom",
   logs: "/var/log/strongroom",
   backups: "/var/backups/strongroom",
+  plugins: PLUGIN_DIRECTORY,
 };
 
 /** Throws `LocalError` if this user cannot write the configuration. */
@@ -51,7 +54,14 @@ export function layoutOf(directory: string | undefined): Layout {
 
 function layoutBelow(directory: string): Layout {
   const at = (name: string): string => resolve(directory, name);
-  return { isSystem: false, config: at("config"), data: at("data"), logs: at("log"), backups: at("backups") };
+  return {
+    isSystem: false,
+    config: at("config"),
+    data: at("data"),
+    logs: at("log"),
+    backups: at("backups"),
+    plugins: at("plugins"),
+  };
 }
 
 /**
@@ -97,7 +107,7 @@ export function writePhase(layout: Layout, phase: MachinePhase): void {
 /** Creates a private folder for the server. Throws `LocalError` if it exists, and the server could not write to it. */
 export function provideFolder(folder: string, owner: Owner | undefined): void {
   if (!existsSync(folder)) {
-    provideParent(folder);
+    providePublicFolder(dirname(folder));
     mkdirSync(folder, { mode: 0o700 });
     if (owner !== undefined) chownSync(folder, owner.uid, owner.gid);
   }
@@ -116,18 +126,26 @@ function ownerAdvice(folder: string, owner: Owner): string {
 
 /** Writes a file that all users can read. */
 export function writePublicFile(path: string, text: string): void {
-  provideParent(path);
+  providePublicFolder(dirname(path));
   writeFileDurably(path, text);
   chmodSync(path, 0o644);
 }
 
+/** Creates the folder from which the server runs plugins. A node works without it, as it must below a read-only /usr. */
+export function providePluginFolder({ plugins }: Layout): void {
+  try {
+    providePublicFolder(plugins);
+  } catch (error) {
+    if (!["EACCES", "EROFS"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  }
+}
+
 /** The server's user must pass through the new folders, whatever the operator's umask. */
-function provideParent(folder: string): void {
-  const parent = dirname(folder);
-  if (existsSync(parent)) return;
-  provideParent(parent);
-  mkdirSync(parent);
-  chmodSync(parent, 0o755);
+function providePublicFolder(folder: string): void {
+  if (existsSync(folder)) return;
+  providePublicFolder(dirname(folder));
+  mkdirSync(folder);
+  chmodSync(folder, 0o755);
 }
 
 function isWritable(folder: string, owner: Owner | undefined): boolean {

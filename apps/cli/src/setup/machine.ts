@@ -15,7 +15,7 @@ import { answerOf } from "../input/question.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { pause, TimeoutError } from "../wait.ts";
 import { patiently, sealStateOf } from "./cluster-calls.ts";
-import { hasHadCluster, type Layout, provideFolder, readPhase } from "./layout.ts";
+import { hasHadCluster, type Layout, provideFolder, providePluginFolder, readPhase } from "./layout.ts";
 import {
   assignments,
   CONFIG_FILE,
@@ -154,6 +154,7 @@ export class Machine {
     const { layout, service, dataDirectory } = this;
     const owner = service.owner(folders);
     for (const folder of [dataDirectory, layout.logs, ...folders]) provideFolder(folder, owner);
+    providePluginFolder(layout);
     if (originOfConfig(layout) === "none") {
       mkdirSync(layout.config, { recursive: true });
       chmodSync(layout.config, 0o750);
@@ -279,8 +280,8 @@ export class Machine {
 
   #files(choices: NodeChoices | undefined): readonly (readonly [string, Uint8Array])[] {
     if (choices === undefined) return [];
-    const { config, data } = this.layout;
-    return [...choices.secrets, [join(config, CONFIG_FILE), Buffer.from(configText(choices, data))]];
+    const { config } = this.layout;
+    return [...choices.secrets, [join(config, CONFIG_FILE), Buffer.from(configText(choices, this.layout))]];
   }
 
   /** Such a file may be the only copy of the key to a cluster and its backups. */

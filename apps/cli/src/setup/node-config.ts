@@ -41,12 +41,16 @@ export function originOfConfig({ config }: Layout): ConfigOrigin {
   return text === packagedFile(CONFIG_FILE) ? "packaged" : "written";
 }
 
-export function configText({ name, clusterName, address, listen, altNames, seal }: NodeChoices, data: string): string {
+export function configText(
+  { name, clusterName, address, listen, altNames, seal }: NodeChoices,
+  { data, plugins }: Layout,
+): string {
   const at = ({ host, port }: HostPort, offset: number): string => formatHostPort({ host, port: port + offset });
   return withChecksum(
     [
       assignments({ api_addr: `https://${at(address, 0)}`, cluster_addr: at(address, 1), cluster_name: clusterName }),
       "# Serves the web console at /ui/, and the manual at /ui/docs/.\nui = true\n",
+      `# The programs of plugins.\n${assignments({ plugin_directory: plugins })}`,
       block('storage "raft"', { path: data, node_id: name }),
       block('listener "tcp"', {
         address: at(listen, 0),

@@ -55,8 +55,10 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
       log_level: ["`trace`, `debug`, `info`, `notice`, `warn` or `error`.", "`info`"],
       log_format: ["`standard` or `json`.", "`standard`"],
       pid_file: "A file that gets the process id after the start.",
-      plugin_directory:
-        "The directory with the programs of plugins. Each node needs the same files. Without it, no plugin runs.",
+      plugin_directory: [
+        "The directory with the programs of plugins. Each node needs the same files.",
+        "`/usr/local/libexec/strongroom`",
+      ],
       ui: ["Serves the web console at `/ui/`.", "`false`"],
       telemetry:
         "A block whose settings for Prometheus are accepted. Other sinks are ignored: Prometheus reads `/v1/sys/metrics`.",

@@ -8,6 +8,7 @@ import { DEFAULT_DISK, DEFAULT_PACE } from "@strongroom/cluster/node";
 import type { BudgetLimits, ConfiguredAuditDevice, LockoutDefaults } from "@strongroom/core";
 import type { HclObject, Position } from "@strongroom/hcl";
 import { ConfigError, interpretSources, ObjectReader, parseConfigSource } from "@strongroom/hcl/config";
+import { PLUGIN_DIRECTORY } from "@strongroom/os";
 import { HOUR_MS, LOG_LEVEL_NAMES, type LogLevel, logLevelOf, MIB } from "@strongroom/runtime";
 import { readAuditDevices } from "./audit-devices.ts";
 import { type BackupsConfig, readBackups, readBeginAnew } from "./backups-config.ts";
@@ -75,7 +76,7 @@ export interface ServerConfig {
   readonly logFormat: "standard" | "json";
   readonly pidFile: string | undefined;
   /** The directory with the programs of plugins. */
-  readonly pluginDirectory: string | undefined;
+  readonly pluginDirectory: string;
   readonly ui: boolean;
   readonly defaultLeaseTtlSeconds: number;
   readonly maxLeaseTtlSeconds: number;
@@ -163,7 +164,7 @@ function serverConfigOf(trees: readonly HclObject[], overrides: ConfigOverrides)
     logLevel: readLogLevel(reader),
     logFormat: reader.choice("log_format", ["standard", "json"]) ?? "standard",
     pidFile: reader.string("pid_file"),
-    pluginDirectory: reader.string("plugin_directory") || undefined,
+    pluginDirectory: reader.string("plugin_directory") || PLUGIN_DIRECTORY,
     ui: reader.boolean("ui") ?? false,
     defaultLeaseTtlSeconds: seconds(reader.durationMs("default_lease_ttl")) ?? VAULT_LEASE_TTL_SECONDS,
     maxLeaseTtlSeconds: seconds(reader.durationMs("max_lease_ttl")) ?? VAULT_LEASE_TTL_SECONDS,

@@ -4,7 +4,7 @@
  */
 import { findPlugin, ROOT_NAMESPACE, randomUuid, readPlugin, writePlugin } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { invalid, type LogicalResponse, PLUGIN_TYPES, refused } from "@strongroom/logical";
+import { invalid, type LogicalResponse, PLUGIN_TYPES, refused, withWarnings } from "@strongroom/logical";
 import { mountPathOf } from "../common/mount-change.ts";
 import { mountEntries } from "../mounts/mount.ts";
 import { isBuiltIn } from "./built-in.ts";
@@ -48,7 +48,11 @@ function reloadBackendPath(services: Services): SystemPath {
             name === ""
               ? await pluginsOfMounts(services, context, paths)
               : PLUGIN_TYPES.map((type) => ({ type, name }));
-          return reload(services, context, plugins);
+          const isUnknown = name !== "" && !plugins.some((plugin) => isKnown(services, context, plugin));
+          return withWarnings(
+            reload(services, context, plugins),
+            isUnknown ? ["No plugin has this name, so nothing was reloaded."] : [],
+          );
         },
       },
     },
@@ -71,9 +75,7 @@ function reloadTypedPath(services: Services): SystemPath {
         handler: (context, fields) => {
           const named = pluginNameOf(fields);
           requireScope(fields.get("scope"));
-          const { versions } = readPlugin(services.namespaceKeys, context.transaction, named);
-          if (versions.length === 0 && !isBuiltIn(services.dependencies, named))
-            throw refused(`${labelOf(named, "")} is not registered`);
+          if (!isKnown(services, context, named)) throw refused(`${labelOf(named, "")} is not registered`);
           return reload(services, context, [named]);
         },
       },
@@ -81,6 +83,14 @@ function reloadTypedPath(services: Services): SystemPath {
     synopsis: "Reload one plugin.",
     description: "Each node starts the plugin again, and checks its hash.",
   });
+}
+
+function isKnown(
+  { dependencies, namespaceKeys }: Services,
+  { transaction }: SystemContext,
+  named: PluginName,
+): boolean {
+  return isBuiltIn(dependencies, named) || readPlugin(namespaceKeys, transaction, named).versions.length > 0;
 }
 
 function requireScope(scope: string): void {

@@ -49,6 +49,11 @@ const TUNING = {
   },
   "passthrough-request-headers": { kind: "list", value: "NAME", help: "Request headers that are passed to the mount." },
   "allowed-response-headers": { kind: "list", value: "NAME", help: "Response headers that the mount may set." },
+  "plugin-version": {
+    kind: "string",
+    value: "VERSION",
+    help: "The registered version of the mount's plugin. It also selects a plugin that has the name of a built-in type.",
+  },
   description: { kind: "string", help: "Description of the mount." },
   options: { kind: "list", value: "K=V", help: "Options of the mount's type." },
 } as const satisfies FlagDeclarations;
@@ -80,9 +85,10 @@ const KINDS: Readonly<Record<Group, Kind>> = {
   secrets: { noun: "secrets engine", endpoint: "sys/mounts", example: "kv-v2", flags: SECRETS_TUNING },
 };
 
-/** Flags of `enable`. Some have no effect, because engines are built in and there is only one cluster. */
+/** Flags of `enable`. Some have no effect, because there is only one cluster. */
 const ENABLE_FLAGS = {
   path: { kind: "string", value: "PATH", help: "Path of the mount.", default: "TYPE" },
+  "plugin-name": { kind: "string", value: "NAME", help: "The plugin to mount, if TYPE is `plugin`." },
   "force-no-cache": {
     kind: "switch",
     hasNoEffect: true,
@@ -104,12 +110,6 @@ const ENABLE_FLAGS = {
     help: "Accepted for Vault's scripts, without effect.",
   },
 } as const satisfies FlagDeclarations;
-
-/** Refused because all types of mounts are built in. */
-const PLUGIN_FLAGS = unsupported(
-  ["plugin-name", "plugin-version"],
-  "there are no plugins: all engines and auth methods are built in. Leave the flag out.",
-);
 
 type Given = Readonly<Record<string, FlagValues<FlagDeclarations>[string]>>;
 
@@ -168,9 +168,9 @@ export function mountEnableCommand(group: Group): Command {
   return defineApiCommand({
     usage: "[options] TYPE",
     description: `Enables the ${kind.noun} TYPE, at the path of that name or the one given with -path.\n\n  strongroom ${group} enable -path=team ${kind.example}`,
-    flags: { ...ENABLE_FLAGS, ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
+    flags: { ...ENABLE_FLAGS, ...TUNING, ...kind.flags },
     async run(context, { connect, flags, format, positional }) {
-      const type = positional[0] ?? "";
+      const type = mountedType(positional[0] ?? "", flags["plugin-name"]);
       const path = trimAround(flags.path ?? type, "/");
       const options = optionsOf(flags);
       const config = { ...tuningBody(flags), ...(flags["force-no-cache"] ? { force_no_cache: true } : {}) };
@@ -206,7 +206,7 @@ export function mountTuneCommand(group: Group): Command {
   return defineApiCommand({
     usage: "[options] PATH",
     description: `Changes settings of the ${kind.noun} at PATH. Settings that are not given keep their values.\n\n  strongroom ${group} tune -max-lease-ttl=48h team`,
-    flags: { ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
+    flags: { ...TUNING, ...kind.flags },
     async run(context, { connect, flags, format, positional }) {
       const path = trimAround(positional[0] ?? "", "/");
       const options = optionsOf(flags);
@@ -236,6 +236,13 @@ export function mountMoveCommand(group: Group): Command {
       return printDone(context, format, `Success! Moved ${from} to ${to}`);
     },
   });
+}
+
+/** Vault's older scripts give the type `plugin`, and the name in a flag. */
+function mountedType(given: string, pluginName: string | undefined): string {
+  if (pluginName === undefined || pluginName === given) return given;
+  if (given === "plugin") return pluginName;
+  throw new LocalError("Give the plugin's name as TYPE, and leave -plugin-name out.");
 }
 
 function optionsOf(flags: Given): Readonly<Record<string, string>> | undefined {

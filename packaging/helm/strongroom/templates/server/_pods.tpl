@@ -140,6 +140,9 @@ spec:
         {{- if include "strongroom.setsItselfUp" . }}
         - { name: set-up, mountPath: /etc/strongroom-set-up, readOnly: true }
         {{- end }}
+        {{- if $server.plugins }}
+        - { name: plugin-directory, mountPath: /usr/local/libexec/strongroom, readOnly: true }
+        {{- end }}
         {{- with $server.volumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -168,6 +171,10 @@ spec:
     {{- if include "strongroom.setsItselfUp" . }}
     - name: set-up
       secret: { secretName: {{ include "strongroom.fullname" . }}-state, optional: true, items: [{ key: was-ready, path: join.required }] }
+    {{- end }}
+    {{- with $server.plugins }}
+    - name: plugin-directory
+      {{- toYaml . | nindent 6 }}
     {{- end }}
     {{- with $server.volumes }}
     {{- toYaml . | nindent 4 }}
