@@ -34,6 +34,8 @@ export interface Mount {
   readonly description: string;
   readonly accessor?: string;
   readonly options: { readonly version?: string } | null;
+  /** Empty or absent unless a registered plugin serves the mount. */
+  readonly running_sha256?: string;
 }
 
 export interface Mounts {

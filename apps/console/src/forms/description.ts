@@ -20,13 +20,23 @@ export interface MountDescription {
   readonly settings: readonly Endpoint[];
 }
 
-/** Describes the mount at a path with its final slash. It has no endpoints if the token's policies do not reach it. */
-export function useDescription(mountPath: string): UseQueryResult<MountDescription> {
+/**
+ * Describes the mount at a path with its final slash. It has no endpoints if the token's policies do not reach it. A plugin describes
+ * itself.
+ */
+export function useDescription(mountPath: string, pluginHash = ""): UseQueryResult<MountDescription> {
   return useQuery({
-    queryKey: ["description", mountPath, useNamespace()],
+    queryKey: ["description", mountPath, pluginHash, useNamespace()],
     // The document is large, and no action on the mount changes it.
     staleTime: "static",
     queryFn: async ({ signal }) => {
+      if (pluginHash !== "") {
+        const [{ pluginEndpoints }, { openapi }] = await Promise.all([
+          import("./plugin-endpoints.ts"),
+          request<{ openapi?: unknown }>({ operation: "read", path: mountPath, query: { help: "1" }, signal }),
+        ]);
+        return classified(pluginEndpoints(mountPath, openapi), mountPath);
+      }
       const call = { operation: "read", path: "sys/internal/specs/openapi", signal } as const;
       const { paths } = await request<{ paths: Record<string, PathItem> }>(call);
       const items = Object.entries(paths).filter(([path]) => path.startsWith(`/${mountPath}`));

@@ -18,6 +18,8 @@ export interface PathItem extends Partial<Record<"get" | "post" | "patch" | "del
   readonly "x-strongroom-form"?: FormHints;
 }
 
+export type Secrets = readonly string[] | "texts";
+
 export interface Endpoint {
   /** The whole path, with its parameters in braces. */
   readonly pattern: string;
@@ -26,8 +28,8 @@ export interface Endpoint {
   /** The summary of each operation that the endpoint has. */
   readonly operations: Readonly<Partial<Record<"read" | "list" | "update" | "patch" | "delete", string>>>;
   readonly fields: Fields;
-  /** The members of its responses that are secrets. */
-  readonly secrets: readonly string[];
+  /** The members of its responses that are secrets. A plugin does not say, so every text may be one. */
+  readonly secrets: Secrets;
   readonly form?: FormHints | undefined;
   /** What a write does to an object that exists: it changes the given fields, replaces all, or is no edit at all. */
   readonly rewrite: "given" | "whole" | "never";

@@ -5,16 +5,18 @@ import { DownloadButton } from "../components/download.tsx";
 import { Facts } from "../components/layout.tsx";
 import { References } from "../components/references.tsx";
 import { Moment } from "../components/time.tsx";
+import type { Secrets } from "./endpoint.ts";
 import { readable } from "./readable.ts";
 
 const PEM = /^-----BEGIN [A-Z ]+-----\n/;
 
 /** Shows the members of a response. Those that `secrets` names are masked, at any depth. */
-export function Result({ data, secrets }: { readonly data: Json; readonly secrets: readonly string[] }): ReactNode {
+export function Result({ data, secrets }: { readonly data: Json; readonly secrets: Secrets }): ReactNode {
   const members = isObject(data) ? Object.entries(data) : [["response", data] as const];
   const given = members.filter(([, value]) => isGiven(value));
   const shown = (name: string, value: Json): ReactNode => {
-    const isSecret = secrets.includes(name) || holdsSecret(value, secrets);
+    const isSecret =
+      secrets === "texts" ? name !== "keys" && holdsText(value) : secrets.includes(name) || holdsSecret(value, secrets);
     const known = isObject(data) && !isSecret ? readable(data, name) : undefined;
     if (known !== undefined) return "time" in known ? <Moment time={known.time} /> : <References {...known} />;
     const pem = pemOf(value);
@@ -39,6 +41,11 @@ function pemOf(value: Json): string | undefined {
   const blocks: readonly Json[] = Array.isArray(value) ? value : [value];
   const isPem = (block: Json): block is string => typeof block === "string" && PEM.test(block);
   return blocks.every(isPem) ? blocks.map((block) => block.trimEnd()).join("\n") : undefined;
+}
+
+function holdsText(value: Json): boolean {
+  if (Array.isArray(value)) return value.some(holdsText);
+  return isObject(value) ? Object.values(value).some(holdsText) : typeof value === "string";
 }
 
 /** A private key may also be part of a bundle of certificates. */

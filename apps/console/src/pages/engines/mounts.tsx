@@ -25,6 +25,7 @@ import { SelectField, TextField } from "../../components/form.tsx";
 import { Card, Page, Tile } from "../../components/layout.tsx";
 import { Empty } from "../../components/states.tsx";
 import { leasesHref, mayListLeases } from "./leases.tsx";
+import { useRegisteredPlugins } from "./registered-plugins.ts";
 
 /** What differs between engines and auth methods. */
 export interface MountKind {
@@ -37,6 +38,8 @@ export interface MountKind {
   /** The capability on the table that changes it. */
   readonly capability: string;
   readonly command: string;
+  /** The type of such plugins in the catalog. */
+  readonly category: "auth" | "secret";
   readonly types: Readonly<Record<string, string>>;
   readonly loss: string;
 }
@@ -49,6 +52,7 @@ export const ENGINES: MountKind = {
   table: "sys/mounts/",
   capability: "update",
   command: "secrets",
+  category: "secret",
   types: titlesOf("secret"),
   loss: "Its data and keys can no longer be used, and all its leases are revoked.",
 };
@@ -61,6 +65,7 @@ export const LOGINS: MountKind = {
   table: "sys/auth/",
   capability: "sudo",
   command: "auth",
+  category: "auth",
   types: titlesOf("auth"),
   loss: "Its users can no longer log in, and all tokens that it issued are revoked.",
 };
@@ -128,7 +133,10 @@ export function MountList({
 }
 
 function EnableMount({ kind }: { readonly kind: MountKind }): ReactNode {
-  const [type, setType] = useState(Object.keys(kind.types)[0] ?? "");
+  const [choice, setChoice] = useState(Object.keys(kind.types)[0] ?? "");
+  const plugins = useRegisteredPlugins(kind.category);
+  const { name: type = choice, version = "" } = plugins.get(choice) ?? {};
+  const options = { ...kind.types, ...Object.fromEntries([...plugins.keys()].map((label) => [label, label])) };
   const [typed, setTyped] = useState("");
   const path = typed.replace(/\/$/, "") || type;
   return (
@@ -137,11 +145,11 @@ function EnableMount({ kind }: { readonly kind: MountKind }): ReactNode {
       icon={Plus}
       verb="Enable"
       title={kind === ENGINES ? "Enable an engine" : "Enable an auth method"}
-      command={[kind.command, "enable", `-path=${path}`, type]}
-      run={() => write(kind.table + path, { type })}
+      command={[kind.command, "enable", `-path=${path}`, ...(version ? [`-plugin-version=${version}`] : []), type]}
+      run={() => write(kind.table + path, { type, ...(version && { plugin_version: version }) })}
       onDone={() => goTo(`${type === "kv-v2" ? "/secrets" : kind.page}/${encodePath(path)}/`)}
     >
-      <SelectField label="Type" value={type} options={kind.types} onChange={setType} />
+      <SelectField label="Type" value={choice} options={options} onChange={setChoice} />
       <TextField label="Path" placeholder={type} value={typed} onChange={setTyped} />
     </ActionButton>
   );

@@ -117,7 +117,7 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
 
 interface OutcomeProps {
   readonly body: Json;
-  readonly secrets: readonly string[];
+  readonly secrets: Endpoint["secrets"];
   readonly decodesText: boolean;
 }
 

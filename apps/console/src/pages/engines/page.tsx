@@ -38,7 +38,7 @@ function Mounts({ kind, path }: { readonly kind: MountKind; readonly path: strin
 
 function Described(props: { readonly kind: MountKind; readonly mount: Mount; readonly path: string }): ReactNode {
   return (
-    <Loaded query={useDescription(props.mount.path)}>
+    <Loaded query={useDescription(props.mount.path, props.mount.running_sha256)}>
       {(description) => <MountPage {...props} description={description} />}
     </Loaded>
   );
