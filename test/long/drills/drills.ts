@@ -9,6 +9,7 @@ import { MEMBER_DRILLS } from "./member-drills.ts";
 import { MIGRATION_DRILLS } from "./migration-drills.ts";
 import { MOVE_DRILLS } from "./move-drills.ts";
 import { PLAN_DRILLS } from "./plan-drills.ts";
+import { PLUGIN_DRILLS } from "./plugin-drills.ts";
 import { SET_UP_DRILLS } from "./set-up-drills.ts";
 import { SETTINGS_DRILLS } from "./settings-drills.ts";
 import { SHARE_DRILLS } from "./share-drills.ts";
@@ -19,6 +20,7 @@ export const DRILLS: readonly Drill[] = [
   ...DISTANCE_DRILLS,
   ...DISK_DRILLS,
   ...ENGINE_DRILLS,
+  ...PLUGIN_DRILLS,
   ...SETTINGS_DRILLS,
   ...SHARE_DRILLS,
   ...MOVE_DRILLS,

@@ -9,7 +9,7 @@ import { asError, present } from "@strongroom/runtime";
 import type { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { bodyOf, MemoryCluster, type TestNode, type TestNodeOptions } from "@strongroom/system/testing";
-import { SAMPLE_BODIES, SAMPLE_CAPTURES, SAMPLE_NAME, WALK_BODIES } from "./samples.ts";
+import { SAMPLE_BODIES, SAMPLE_CAPTURES, SAMPLE_NAME, SAMPLE_PLUGIN_DIRECTORY, WALK_BODIES } from "./samples.ts";
 
 export interface Route {
   /** The mount's path, such as `pki/`, `auth/jwt/` or `sys/`. */
@@ -43,7 +43,7 @@ export class RouteTable {
 
   /** A node that is not initialized. */
   constructor(options: Pick<TestNodeOptions, "pauses"> = {}) {
-    this.#cluster = new MemoryCluster({ ...options, backends: BACKENDS });
+    this.#cluster = new MemoryCluster({ ...options, backends: BACKENDS, pluginDirectory: SAMPLE_PLUGIN_DIRECTORY });
     this.time = this.#cluster.time;
     this.node = this.#cluster.node;
   }
@@ -136,7 +136,9 @@ export class RouteTable {
 
 /** A path that the route serves. Captures that are not given name the objects of `samples.ts`. */
 export function pathOf({ mount, definition }: Route, captures: Readonly<Record<string, string>> = {}): string {
-  const filled = (_match: string, name: string): string => captures[name] ?? SAMPLE_CAPTURES[name] ?? SAMPLE_NAME;
+  const own: typeof captures = definition.pattern.startsWith("plugins/") ? { type: "database" } : {};
+  const filled = (_match: string, name: string): string =>
+    captures[name] ?? own[name] ?? SAMPLE_CAPTURES[name] ?? SAMPLE_NAME;
   return mount + definition.pattern.replace(/[:*](\w+)/g, filled);
 }
 

@@ -161,6 +161,13 @@ export const SAMPLE_DELETIONS: Readonly<Record<string, SampleDeletion>> = {
       return {};
     },
   },
+  "sys/plugins/catalog/:type/:name": { make: own((_name, { sample }) => ({ ...sample, version: "" })) },
+  "sys/plugins/pins/:type/:name": {
+    async setUp(table) {
+      for (const name of ["doomed", "neighbour"])
+        await write(table, `sys/plugins/catalog/database/${name}`, SAMPLE_BODIES["sys/plugins/catalog/:type/:name"]);
+    },
+  },
   "sys/plan": { make: own(() => ({ voters: 3 })) },
   "sys/config/cors": { make: own(() => ({ allowed_origins: "https://app.test" })) },
   "sys/approvals/webhook": { make: own(() => ({ webhook_url: "http://127.0.0.1:1" })) },

@@ -3,7 +3,9 @@
  * valid body to vary. A route without a sample is walked with an empty body.
  */
 
-import { generateKeyPairSync } from "node:crypto";
+import { generateKeyPairSync, hash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { LOCALHOST_CERTIFICATE } from "@strongroom/api/testing";
 
 /** The name of every object. */
@@ -16,6 +18,13 @@ export const SAMPLE_CAPTURES: Readonly<Record<string, string>> = {
   plaintext: "plaintext",
   urlalgorithm: "sha2-256",
   urlbytes: "8",
+};
+
+/** Any executable file can be registered. No walk connects with this plugin, so it never runs. */
+export const SAMPLE_PLUGIN_DIRECTORY: string = join(import.meta.dirname, "../../../bin");
+const PLUGIN = {
+  command: "strongroom",
+  sha256: hash("sha256", readFileSync(join(SAMPLE_PLUGIN_DIRECTORY, "strongroom"))),
 };
 
 const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -31,6 +40,8 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
   "sys/policies/password/:name": { policy: 'length = 8\nrule "charset" { charset = "abcdefgh" }' },
   "sys/mounts/*path": { type: "kv" },
   "sys/auth/*path": { type: "userpass" },
+  "sys/plugins/catalog/:type/:name": { ...PLUGIN, version: "v1.0.0" },
+  "sys/plugins/pins/:type/:name": { version: "v1.0.0" },
   "sys/tools/hash": { input: TEXT },
   "sys/quotas/rate-limit/:name": { rate: 1_000_000 },
   "sys/quotas/lease-count/:name": { max_leases: 1_000_000 },

@@ -8,12 +8,17 @@ import {
   type SystemPath,
   type TrashKind,
 } from "@strongroom/core/endpoint";
-import { nameTaken, refused, unsupported } from "@strongroom/logical";
+import { nameTaken, refused, unsupported, withWarnings } from "@strongroom/logical";
 import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
 import { builtInVersion, isBuiltIn } from "./built-in.ts";
 import { labelOf, NAME_FIELDS, type PluginName, pluginNameOf, pluginVersionOf } from "./plugin-name.ts";
 import { requireUnused } from "./plugin-users.ts";
 import { REGISTRATION_FIELDS, type Registration, registrationOf } from "./registration.ts";
+
+type Services = Pick<
+  CoreServices,
+  "dependencies" | "leases" | "mounts" | "namespaceKeys" | "namespaces" | "trashedPlaces"
+>;
 
 interface TrashedPlugin extends PluginName {
   readonly registration: Registration;
@@ -23,7 +28,7 @@ const LOCAL_FILE = "Put the program into plugin_directory on each node.";
 /** Each list of conditions reads all entries. */
 const MAX_ENTRIES = 500;
 
-export function catalogEntryPath(services: CoreServices): SystemPath {
+export function catalogEntryPath(services: Services): SystemPath {
   const { dependencies, namespaceKeys } = services;
   return defineSystemPath({
     pattern: "plugins/catalog/:type/:name",
@@ -71,8 +76,8 @@ export function catalogEntryPath(services: CoreServices): SystemPath {
       delete: {
         summary: "Delete a version of a plugin that nothing uses.",
         handler: async (context, fields) => {
-          await deregister(services, context, pluginNameOf(fields), pluginVersionOf(fields.get("version")));
-          return { kind: "empty" };
+          const version = pluginVersionOf(fields.get("version"));
+          return withWarnings({ kind: "empty" }, await deregister(services, context, pluginNameOf(fields), version));
         },
       },
     },
@@ -84,7 +89,7 @@ export function catalogEntryPath(services: CoreServices): SystemPath {
 }
 
 function register(
-  { namespaceKeys }: CoreServices,
+  { namespaceKeys }: Services,
   { transaction: tx, entropy }: SystemContext,
   named: PluginName,
   registration: Registration,
@@ -103,31 +108,33 @@ function register(
   });
 }
 
+/** Returns warnings. */
 async function deregister(
-  services: CoreServices,
+  services: Services,
   { transaction: tx, putInTrash }: SystemContext,
   named: PluginName,
   version: string,
-): Promise<void> {
+): Promise<readonly string[]> {
   if (isBuiltInVersion(version)) throw refused("a built-in plugin cannot be deregistered");
   const plugin = readPlugin(services.namespaceKeys, tx, named);
   const stored = plugin.versions.find((each) => each.version === version);
   if (stored === undefined) {
     // Success would make a client that has forgotten the version believe that the plugin is gone.
-    if (version !== "" || plugin.versions.length === 0) return;
+    if (version !== "" || plugin.versions.length === 0) return [];
     const versions = plugin.versions.map((each) => each.version).join(", ");
     throw refused(`${labelOf(named, "")} has no entry without a version: name one of ${versions}`);
   }
-  await requireUnused(services, tx, plugin, version);
+  const warnings = await requireUnused(services, tx, plugin, version);
   const { revision: _, ...registration } = stored;
   const value: TrashedPlugin = { ...named, registration };
   // A connection that is written meanwhile is not seen. Its requests then name the missing entry, which the trash keeps.
   services.dependencies.barrier.answeredList(tx);
   putInTrash?.(tx, { paths: [`plugins/catalog/${named.type}/${named.name}`], value });
   writePlugin(services.namespaceKeys, tx, { ...plugin, versions: plugin.versions.filter((each) => each !== stored) });
+  return warnings;
 }
 
-function trashedPluginKind(services: CoreServices): TrashKind<TrashedPlugin> {
+function trashedPluginKind(services: Services): TrashKind<TrashedPlugin> {
   return {
     noun: "plugin",
     restore(context, { registration, ...named }) {

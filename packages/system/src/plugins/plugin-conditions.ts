@@ -11,7 +11,7 @@ export const PLUGIN_FILE_MISSING: ConditionKind = defineCondition({
   summary: "The node lacks the program of a registered plugin, so requests that need it there fail.",
   remedy:
     "Copy the program from another member into this node's plugin_directory, with the mode 755. The node needs no restart. " +
-    "Remove a version that nothing uses with `strongroom plugin deregister`.",
+    "Remove a version that nothing uses with `strongroom plugin deregister -version=VERSION TYPE NAME`.",
 });
 
 export function programConditions({

@@ -13,13 +13,15 @@ import { refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { labelOf, type PluginName } from "./plugin-name.ts";
 
-type Services = Pick<CoreServices, "mounts" | "trashedPlaces">;
+type Services = Pick<CoreServices, "leases" | "mounts" | "namespaces" | "trashedPlaces">;
+
+/** A mount that is `revoking` was disabled, and still has leases. */
+type MountState = "enabled" | "revoking" | "trashed";
 
 interface PlacedMount {
   readonly namespace: Namespace;
   readonly entry: MountEntry;
-  /** Follows the path in a message. */
-  readonly note: string;
+  readonly state: MountState;
   readonly open: () => Mount | undefined;
 }
 
@@ -33,36 +35,46 @@ export function pluginOfMount(entry: MountEntry): (PluginName & { readonly versi
 
 /**
  * Throws `LogicalError` if the version is pinned or in use. A version that a pin overrides is still in use, since the pin can be
- * removed.
+ * removed. Returns a warning about the users that lie in the trash.
  */
 export async function requireUnused(
   services: Services,
   tx: Transaction,
   plugin: StoredPlugin,
   version: string,
-): Promise<void> {
+): Promise<readonly string[]> {
   const label = labelOf(plugin, version);
   if (plugin.pin === version)
     throw refused(`${label} is pinned: delete sys/plugins/pins/${plugin.type}/${plugin.name} first`, "in_use");
-  const users: string[] = [];
+  const users: Record<MountState, string[]> = { enabled: [], revoking: [], trashed: [] };
   for (const placed of await allMounts(services, tx)) {
     await tx.pacer.step();
-    const path = placed.namespace.path + placed.entry.path;
     const below = await usersIn(services, tx, placed, { ...plugin, version });
-    users.push(...below.map((user) => path + user + placed.note));
+    users[placed.state].push(...below.map((user) => placed.namespace.path + placed.entry.path + user));
   }
-  if (users.length === 0) return;
+  const { enabled, revoking, trashed } = users;
+  if (enabled.length > 0)
+    throw refused(`${label} is in use by ${listOf(enabled)}: give each another plugin_version, or delete it`, "in_use");
+  if (revoking.length > 0)
+    throw refused(
+      `${label} must still revoke leases of ${listOf(revoking)}: repeat the request when they are gone`,
+      "in_use",
+    );
+  return trashed.length === 0
+    ? []
+    : [`The trash has ${listOf(trashed)}, which will need ${label} again after a restore.`];
+}
+
+function listOf(users: readonly string[]): string {
   const more = users.length > SHOWN_USERS ? ` and ${users.length - SHOWN_USERS} more` : "";
-  const remedy =
-    "Give each another plugin_version, or delete it. `strongroom trash purge` erases what lies in the trash";
-  throw refused(`${label} is in use by ${users.slice(0, SHOWN_USERS).join(", ")}${more}. ${remedy}`, "in_use");
+  return users.slice(0, SHOWN_USERS).join(", ") + more;
 }
 
 /** Returns paths below the mount. The empty one is the mount itself. */
 async function usersIn(
   { mounts }: Services,
   tx: Transaction,
-  { namespace, entry, open }: PlacedMount,
+  { namespace, entry, state, open }: PlacedMount,
   wanted: PluginName & { readonly version: string },
 ): Promise<readonly string[]> {
   const isWanted = ({ name, version }: { readonly name: string; readonly version: string }) =>
@@ -73,6 +85,7 @@ async function usersIn(
   }
   const mount = open();
   if (mount?.backend.pluginsInUse === undefined) return [];
+  if (isBehindSeal(namespace) && state === "trashed") return [];
   if (isBehindSeal(namespace))
     throw refused(
       `the connections of ${namespace.path}${entry.path} may use the plugin: unseal that namespace first`,
@@ -85,22 +98,27 @@ async function usersIn(
 }
 
 /** The transaction then conflicts with a change of any mount. */
-async function allMounts({ mounts, trashedPlaces }: Services, tx: Transaction): Promise<readonly PlacedMount[]> {
+async function allMounts(
+  { leases, mounts, namespaces, trashedPlaces }: Services,
+  tx: Transaction,
+): Promise<readonly PlacedMount[]> {
   const all = mounts.all(tx, "write");
-  const namespaces = new Map((await trashedPlaces.namespaces(tx, ROOT_NAMESPACE)).map((each) => [each.id, each]));
-  const placed = (entries: readonly MountEntry[], note: string, open: (entry: MountEntry) => Mount | undefined) =>
-    entries.flatMap((entry) => {
-      const namespace = namespaces.get(ownerId(entry));
-      return namespace === undefined ? [] : [{ namespace, entry, note, open: () => open(entry) }];
-    });
-  const listed = (entry: MountEntry) => all.of(ownerId(entry)).byUuid.get(entry.uuid);
-  return all.entries.parts.flatMap(({ state }) => [
-    ...placed(state.mounts, "", listed),
-    ...placed(state.trashed, " (in the trash)", ({ uuid }) => all.trashed(uuid)),
-    ...placed(
-      state.closing.filter(({ uuid }) => all.entries.trashed(uuid) === undefined),
-      " (until its leases are revoked)",
-      listed,
-    ),
-  ]);
+  const known = new Map((await trashedPlaces.namespaces(tx, ROOT_NAMESPACE)).map((each) => [each.id, each]));
+  const placed: PlacedMount[] = [];
+  const add = (entry: MountEntry, state: MountState): void => {
+    // A namespace that is being erased is no longer listed, but its leases may still need the plugin.
+    const namespace = known.get(ownerId(entry)) ?? namespaces.tree(tx, "read").ownerOf(entry);
+    const open = () => all.trashed(entry.uuid) ?? all.of(ownerId(entry)).byUuid.get(entry.uuid);
+    if (namespace !== undefined) placed.push({ namespace, entry, state, open });
+  };
+  for (const { state } of all.entries.parts) {
+    for (const entry of state.mounts) add(entry, "enabled");
+    for (const entry of state.trashed) add(entry, "trashed");
+    // The tokens of a login end without its plugin.
+    for (const entry of state.closing.filter((each) => !isAuthMount(each))) {
+      await tx.pacer.step();
+      if ((await leases.rows.view(tx, entry.uuid).walk("", { limit: 1 })).length > 0) add(entry, "revoking");
+    }
+  }
+  return placed;
 }
