@@ -99,7 +99,11 @@ describe("the table of types", () => {
     ["databases", plugins],
   ])("has the %s that exist, and calls none of them missing", (kind, types) => {
     const rows = tableAfter("docs/reference/compatibility.md", "## Engines, logins and databases");
-    const [, built, missing] = rows.find(([name]) => name?.startsWith(kind)) ?? [];
+    const [, built] = rows.find(([name]) => name?.startsWith(kind)) ?? [];
+    const sources = tableAfter("docs/reference/compatibility.md", "plugins on the same SDKs.");
+    const column = ["secrets engines", "auth methods", "databases"].indexOf(kind) + 1;
+    const missing = sources.map((row) => row[column]).join();
+    expect(quoted(missing)).not.toEqual([]);
     expect(quoted(built).toSorted()).toEqual(types.toSorted());
     expect(quoted(missing).filter((name) => types.includes(name))).toEqual([]);
   });
