@@ -126,7 +126,9 @@ class Walk {
     const answers: Record<string, Answer> = {};
     for (const route of routes) {
       const { definition } = route;
-      if (mount === "sys/" && definition.object === undefined && !lists.has(definition.pattern)) continue;
+      const isAboutObject =
+        definition.object !== undefined || lists.has(definition.pattern) || route.name === this.#route.name;
+      if (mount === "sys/" && !isAboutObject) continue;
       for (const operation of ["read", "list"] as const) {
         if (!definition.operations[operation] || effectOf(definition, operation).class !== "none") continue;
         for (const path of new Set(["", ...names].map((name) => pathNamed(route, name)))) {

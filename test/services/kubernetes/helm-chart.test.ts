@@ -6,7 +6,6 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import * as monitoring from "@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
-import { PLUGIN_DIRECTORY } from "@strongroom/os";
 import { PREVIOUS_RELEASE } from "@strongroom/storage";
 import * as admission from "kubernetes-models/admissionregistration.k8s.io/v1";
 import * as apps from "kubernetes-models/apps/v1";
@@ -348,17 +347,6 @@ describe("the Helm chart", () => {
     const before = pods("ha: { replicas: 3 }");
     expect(pods("ha: { replicas: 5, bootstrap: false }")).toEqual(before);
     expect(pods("extraConfig: 'log_level = \"debug\"'")).not.toEqual(before);
-  });
-
-  it("mounts the volume of the plugins at the server's default plugin_directory", () => {
-    const manifests = renderAs(["vault", CHART], "server: { plugins: { image: { reference: example.test/plugins } } }");
-    const mount = { name: "plugin-directory", mountPath: PLUGIN_DIRECTORY, readOnly: true };
-    expect(manifests.find(({ kind }) => kind === "StatefulSet")?.spec?.["template"]).toMatchObject({
-      spec: {
-        volumes: expect.arrayContaining([{ name: mount.name, image: { reference: "example.test/plugins" } }]),
-        containers: [{ volumeMounts: expect.arrayContaining([mount]) }],
-      },
-    });
   });
 
   it("replaces no pod for a new version of the chart alone", () => {

@@ -1,5 +1,6 @@
 /** Renders the chart with all its parts, and looks at the resources of each container. */
 import { execFileSync } from "node:child_process";
+import { PLUGIN_DIRECTORY } from "@strongroom/os";
 import { beforeAll, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { CHART } from "./installed-chart.ts";
@@ -46,5 +47,12 @@ describe("the resources of a container", () => {
       requests: { cpu: "25m", memory: "96Mi" },
       limits: { cpu: "1", memory: "256Mi" },
     });
+  });
+});
+
+it("the server's container has the volume of the plugins as its default plugin_directory", () => {
+  const containers = containersOf({ server: { plugins: { persistentVolumeClaim: { claimName: "plugins" } } } });
+  expect(containers.find(({ name }) => name === "strongroom")).toMatchObject({
+    volumeMounts: expect.arrayContaining([{ name: "plugin-directory", mountPath: PLUGIN_DIRECTORY, readOnly: true }]),
   });
 });

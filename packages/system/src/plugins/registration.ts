@@ -15,7 +15,13 @@ export const REGISTRATION_FIELDS = {
     description: "A semantic version, such as v1.2.0. A plugin may also have one entry without.",
     default: "",
   },
-  sha256: { type: "string", aliases: ["sha_256"], description: "The SHA-256 of the program, in hex.", default: "" },
+  sha256: {
+    type: "string",
+    aliases: ["sha_256"],
+    meaning: "lower-case",
+    description: "The SHA-256 of the program, in hex.",
+    default: "",
+  },
   command: { type: "string", description: "The name of the program's file in plugin_directory.", default: "" },
   args: { type: "string-slice", description: "The program's arguments. Other users of the machine can see them." },
   env: {
