@@ -21,6 +21,24 @@ async function openProtected() {
 }
 
 describe("kv promote", () => {
+  it("refuses in a plan what the run would refuse", async () => {
+    const site = await open();
+    const writes = Array.from({ length: 500 }, (_, i) => [
+      `secret/data/staging/many/${i}`,
+      { data: { [`K${i}`]: "v" } },
+    ]);
+    await site.write("sys/batch-write", { writes: Object.fromEntries(writes) });
+    const refusals = [
+      [`-missing ${FOLDERS}`, /at most 500 secrets.*\nexit 1$/],
+      ["-missing secret/staging/db secret/prod/typo", /add -create.*\nexit 1$/s],
+    ] as const;
+    for (const [rest, refusal] of refusals)
+      for (const flag of ["-plan", "-yes"]) expect(await site.session(`kv promote ${flag} ${rest}`)).toMatch(refusal);
+    expect(await site.session(`kv promote -plan ${FOLDERS}`)).toContain(
+      "Not all of these keys can be promoted at once.",
+    );
+  });
+
   it("chooses no key itself, and shows no value", async () => {
     const site = await open();
     const shown = await site.session(

@@ -17,10 +17,10 @@ import type { Terminal } from "../../input/terminal.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { escapedTable, print } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
-import { chosenByFlags, decide, unseenText } from "./promotion-choice.ts";
+import { chosenByFlags, decide, requireTarget, unseenText, type Wishes } from "./promotion-choice.ts";
 import { changeOf, type Plan, readPlan, requireSameSources } from "./promotion-plan.ts";
 
-/** The exit code of a change that waits for approval. */
+const TOO_MANY = `One change takes at most ${CHANGE_SECRETS_MAX} secrets. Promote the subfolders one by one.`;
 
 type Outcome =
   | { readonly state: "planned" | "unchanged" }
@@ -68,17 +68,20 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
     const reader = new ServerApi({ ...connection, approval: undefined, keepAlive: true });
     const plan = await readPlan(reader, { from, to, mount: flags.mount });
     let chosen = chosenByFlags(plan, flags);
+    requireOneChange(chosen);
     for (const warning of warningsOf(plan, flags)) reader.warn(warning);
     const asks = !flags.yes && !flags.plan && terminal.ask !== undefined;
     const text = planText(plan, flags.key.length > 0 || flags.missing ? chosen : undefined);
     if (format === "table") terminal.out(text);
     else if (asks) terminal.error(text);
     if (!flags.plan) chosen = await decide(terminal, plan, { wishes: flags, chosen });
+    else if (chosen.length > 0) requireTarget(terminal, plan, flags);
 
     const report = async (outcome: Outcome, summary: string): Promise<number> => {
       await print(context, format, { body: { ...planBody(plan, chosen), ...outcome }, table: () => summary });
       return outcome.state === "held" ? EXIT.held : EXIT.ok;
     };
+    requireOneChange(chosen);
     if (flags.plan) return report({ state: "planned" }, "");
     if (chosen.length === 0)
       return report({ state: "unchanged" }, plan.offers.length > 0 ? "Nothing was changed.\n" : "");
@@ -97,9 +100,22 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
   },
 });
 
-function warningsOf(plan: Plan, { create }: { readonly create: boolean }): readonly string[] {
+function fitsOneChange(offers: readonly Offer[]): boolean {
+  return new Set(offers.map(({ name }) => name)).size <= CHANGE_SECRETS_MAX;
+}
+
+/** Throws `LocalError`. */
+function requireOneChange(chosen: readonly Offer[]): void {
+  if (!fitsOneChange(chosen)) throw new LocalError(TOO_MANY);
+}
+
+function warningsOf(plan: Plan, { create, key, missing }: Wishes): readonly string[] {
   const to = nameOf(plan.to);
   return [
+    key.length === 0 &&
+      !missing &&
+      !fitsOneChange(plan.offers) &&
+      `Not all of these keys can be promoted at once. ${TOO_MANY}`,
     plan.isNew && !create && `${to} does not exist yet.`,
     plan.areFolders && plan.unseen.length > 0 && unseenText(plan),
     !plan.knowsReferences && `Your token may not read the references of ${to}, so a key there may follow one.`,
@@ -143,9 +159,6 @@ async function send(
   secrets: readonly ChangedSecret[],
   terminal: Terminal | undefined,
 ): Promise<readonly AppliedSecret[]> {
-  if (secrets.length > CHANGE_SECRETS_MAX) {
-    throw new LocalError(`One change takes at most ${CHANGE_SECRETS_MAX} secrets. Promote the subfolders one by one.`);
-  }
   try {
     const { data } = await new ServerApi(connection).post("sys/change", changeBody(secrets));
     return data?.["secrets"] as readonly AppliedSecret[];

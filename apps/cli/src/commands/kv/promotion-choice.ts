@@ -47,15 +47,19 @@ export async function decide(
   if (!isNamed && !asks)
     throw new LocalError("Nothing was changed. Name each key with -key, or give -missing for all missing ones.");
   const to = withoutControls(nameOf(plan.to));
-  if (plan.isNew && !wishes.create) {
-    const absent = `${to} does not exist`;
-    if (!asks) throw new LocalError(`Nothing was changed, because ${absent}. If the name is right, add -create.`);
-    await confirm(terminal, { question: `${absent}. Create it?` });
-  }
+  requireTarget(terminal, plan, wishes);
+  if (plan.isNew && !wishes.create) await confirm(terminal, { question: `${to} does not exist. Create it?` });
   if (!isNamed) return askForEach(terminal, plan, wishes);
   if (asks) await confirm(terminal, { question: `Promote ${counted(chosen.length, "key")} to ${to}?` });
   else if (!wishes.yes) throw new LocalError("Nothing was changed. Without a terminal, confirm with -yes.");
   return chosen;
+}
+
+/** Throws `LocalError` if the target does not exist, and nobody has said or can be asked to create it. */
+export function requireTarget(terminal: Terminal, plan: Plan, { create, yes }: Wishes): void {
+  if (!plan.isNew || create || (!yes && terminal.ask !== undefined)) return;
+  const to = withoutControls(nameOf(plan.to));
+  throw new LocalError(`Nothing was changed, because ${to} does not exist. If the name is right, add -create.`);
 }
 
 async function askForEach(terminal: Terminal, plan: Plan, { force }: Wishes): Promise<readonly Offer[]> {
