@@ -22,6 +22,7 @@ import { raftHoldPath } from "./backup/raft-hold.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { batchReadPath } from "./batch/batch-read.ts";
+import { batchRecoverPath } from "./batch/batch-recover.ts";
 import { batchWritePath } from "./batch/batch-write.ts";
 import { changesPath } from "./changes/changes-path.ts";
 import { revertPath } from "./changes/revert-path.ts";
@@ -316,6 +317,7 @@ const NAMESPACE_PATHS = [
 /** Endpoints that know all paths, these included. */
 const PATHS_ABOUT_PATHS = [
   approvalPaths,
+  batchRecoverPath,
   batchWritePath,
   capabilitiesPaths,
   changePath,

@@ -25,11 +25,24 @@ export class BatchWriter {
    * Writes the bodies, given by path, and returns the results in their order. Returns undefined if the server has refused
    * the batch and written nothing: single writes then show which of them it refuses, and why.
    */
-  async write(writes: ReadonlyMap<string, object>): Promise<readonly Written[] | undefined> {
-    if (!this.#isUseful || writes.size < 2) return undefined;
-    const body = JSON.stringify({ writes: Object.fromEntries(writes) });
+  write(writes: ReadonlyMap<string, object>): Promise<readonly Written[] | undefined> {
+    return this.#send("sys/batch-write", writes.size, { writes: Object.fromEntries(writes) });
+  }
+
+  /** Works like `write`, for secrets of a loaded snapshot. `paths` maps each target to its source. */
+  recover(
+    snapshot: { readonly id: string; readonly mode: string },
+    paths: ReadonlyMap<string, string>,
+  ): Promise<readonly Written[] | undefined> {
+    const fields = { snapshot_id: snapshot.id, mode: snapshot.mode, paths: Object.fromEntries(paths) };
+    return this.#send("sys/batch-recover", paths.size, fields);
+  }
+
+  async #send(path: string, count: number, fields: object): Promise<readonly Written[] | undefined> {
+    if (!this.#isUseful || count < 2) return undefined;
+    const body = JSON.stringify(fields);
     try {
-      const { json } = await this.#api.call({ method: "PUT", path: "sys/batch-write", body, isPaced: true });
+      const { json } = await this.#api.call({ method: "PUT", path, body, isPaced: true });
       return json?.data?.["results"] as readonly Written[] | undefined;
     } catch (error) {
       if (!(error instanceof RemoteError)) throw error;

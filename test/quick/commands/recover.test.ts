@@ -31,6 +31,17 @@ async function damaged() {
 }
 
 describe("recover", () => {
+  it("recovers a folder in one commit, although the snapshot lists a deleted secret", async () => {
+    const { site, recover, values } = await damaged();
+    await site.run(`${recover} -from=secret/app/ secret/copy/`);
+    expect(await values("copy")).toBe("saved saved saved - saved");
+    const created = ["changed", "deleted", "equal", "sub/lost"].map((name) =>
+      site.read(`secret/metadata/copy/${name}`),
+    );
+    const times = (await Promise.all(created)).map((data) => (data as { created_time: string }).created_time);
+    expect(new Set(times).size).toBe(1);
+  });
+
   it("plans a folder, brings back what is missing, and then replaces newer values", async () => {
     const { site, recover, values } = await damaged();
     expect(

@@ -1,4 +1,5 @@
 import { scan } from "@strongroom/client/commands";
+import { BATCH_WRITES, BatchWriter } from "@strongroom/transfer";
 import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
 import type { ServerApi } from "../http/server-api.ts";
@@ -123,7 +124,7 @@ async function recoverFolder(recovery: Recovery): Promise<readonly Outcome[]> {
   const hidden = denied.map(
     (below): Outcome => ({ below, path: target.mount + target.name + below, result: "denied" }),
   );
-  return [...hidden, ...(await inGroups(names, (name) => recoverSecret(recovery, name)))];
+  return [...hidden, ...(await recoverAll(recovery, names))];
 }
 
 /** At a terminal, replaces the newer values that were kept if the person says so. */
@@ -139,38 +140,62 @@ async function offerToReplace(
     `Replace ${kept.length} newer ${kept.length === 1 ? "value" : "values"}? Type "yes": `,
   );
   if (answer?.trim() !== "yes") return found;
-  const replacing = { ...recovery, replaces: true };
-  return inGroups(found, async (each) => (each.result === "kept" ? recoverSecret(replacing, each.below) : each));
+  const names = kept.map(({ below }) => below);
+  const replaced = new Map(
+    (await recoverAll({ ...recovery, replaces: true }, names)).map((each) => [each.below, each]),
+  );
+  return found.map((each) => replaced.get(each.below) ?? each);
 }
 
-async function inGroups<T>(items: readonly T[], work: (item: T) => Promise<Outcome>): Promise<readonly Outcome[]> {
+/** Sends batches. The secrets of one that is refused go one by one, which shows each refusal. */
+async function recoverAll(recovery: Recovery, names: readonly string[]): Promise<readonly Outcome[]> {
+  const { api, id, source, target } = recovery;
+  const batches = new BatchWriter(api);
   const outcomes: Outcome[] = [];
-  for (let at = 0; at < items.length; at += RECOVERIES_AT_ONCE) {
-    outcomes.push(...(await Promise.all(items.slice(at, at + RECOVERIES_AT_ONCE).map(work))));
+  for (const batch of groupsOf(names, BATCH_WRITES)) {
+    const paths = new Map(batch.map((below) => [endpoint(target, "data") + below, endpoint(source, "data") + below]));
+    const results = await batches.recover({ id, mode: modeOf(recovery) }, paths);
+    if (results !== undefined) {
+      outcomes.push(...batch.map((below, i) => outcomeOf(recovery, below, results[i]?.data?.["found"])));
+      continue;
+    }
+    for (const group of groupsOf(batch, RECOVERIES_AT_ONCE))
+      outcomes.push(...(await Promise.all(group.map((below) => recoverSecret(recovery, below)))));
   }
   return outcomes;
 }
 
+function* groupsOf(names: readonly string[], size: number): Generator<readonly string[]> {
+  for (let at = 0; at < names.length; at += size) yield names.slice(at, at + size);
+}
+
+/** The server compares and writes in one transaction. */
+function modeOf({ plan, replaces }: Recovery): string {
+  return plan ? "plan" : replaces ? "changed" : "missing";
+}
+
 /** `below` is the name of a secret in the folder, or empty for a single secret, whose refusal is an error. */
 async function recoverSecret(recovery: Recovery, below: string): Promise<Outcome> {
-  const { api, id, source, target, plan, replaces } = recovery;
-  // The server compares and writes in one transaction.
-  const mode = plan ? "plan" : replaces ? "changed" : "missing";
+  const { api, id, source, target } = recovery;
   const query = {
-    recover_snapshot_id: `${id}:${mode}`,
+    recover_snapshot_id: `${id}:${modeOf(recovery)}`,
     ...(source !== target && { recover_source_path: endpoint(source, "data") + below }),
   };
   const request = { method: "PUT", path: endpoint(target, "data") + below, query } as const;
   const response = await api.call(request, below === "" ? [404] : [400, 403, 404]);
-  const place = { below, path: target.mount + target.name + below };
   const { status, json, refusal } = response;
   if (status === 400) {
     // The snapshot was listed a moment ago.
     if (refusal?.subcode !== "unknown_snapshot") throw api.failure(request, response);
     throw new RemoteError("The snapshot was unloaded. Load it again, and repeat the command.", 400);
   }
-  if (status === 403 || status === 404) return { ...place, result: status === 404 ? "absent" : "denied" };
-  const found = json?.data?.["found"];
+  if (status === 403 || status === 404) return outcomeOf(recovery, below, status === 404 ? "absent" : "denied");
+  return outcomeOf(recovery, below, json?.data?.["found"]);
+}
+
+function outcomeOf({ target, replaces }: Recovery, below: string, found: unknown): Outcome {
+  const place = { below, path: target.mount + target.name + below };
+  if (found === "absent" || found === "denied") return { ...place, result: found };
   if (found === "different") return { ...place, result: replaces ? "replaced" : "kept" };
   return { ...place, result: found === "equal" ? "equal" : "recovered" };
 }

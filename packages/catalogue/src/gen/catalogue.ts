@@ -228,6 +228,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"approvals/access","operations":["read","update"],"effects":{"update":{"class":"setting"}}},
     {"pattern":"approvals/watch","operations":["read"]},
     {"pattern":"approvals/webhook","operations":["read","update","delete"],"object":{"noun":"approvals webhook","stays":"Its receiver would get notices from both servers. Set it at the cut-over"},"fields":{"webhook_secret":{"secret":true},"webhook_ca_cert":{"isCa":true}},"effects":{"update":{"class":"setting"},"delete":{"class":"setting"}},"openSettings":[{"name":"unused_ca","risk":"A connection does not use its CA, so others on the network can read or answer its calls.","advice":"The other server must offer TLS with a certificate from that CA. Change the port if it has another one for TLS. If the CA is a leftover, write an empty one instead.","safer":{"here":"A CA turns TLS on for LDAP and Redis. Any other write whose CA would be unused is refused.","field":"allow_unused_ca=true"},"when":[{"allow_unused_ca":true}],"mends":[{"set":{"webhook_url":{"from":"webhook_url","replace":["http://","https://"]}}}],"vault":{"when":[]},"keeps":["webhook_ca_cert"]}],"trash":{}},
+    {"pattern":"batch-recover","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"batch-write","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"capabilities","operations":["update"]},
     {"pattern":"capabilities-accessor","operations":["update"]},

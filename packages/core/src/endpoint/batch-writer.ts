@@ -10,6 +10,8 @@ export interface BatchWrite {
   readonly path: string;
   readonly operation: "update" | "patch" | "delete";
   readonly body: JsonObject;
+  /** The parameters of a recovery from the loaded snapshot. */
+  readonly query?: CoreRequest["query"];
   readonly summary?: WriteSummary | undefined;
   /** Refuses the write once its policies have allowed it, so that no other client learns the reason. */
   readonly refusal?: LogicalError | undefined;

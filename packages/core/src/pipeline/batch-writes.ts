@@ -1,5 +1,5 @@
 /** The writes of a batch. Each passes the stages of a request of its own, and all share one transaction. */
-import { callOf, LogicalError, refused, runCall } from "@strongroom/logical";
+import { callOf, LogicalError, refused } from "@strongroom/logical";
 import { type Gate, includesGate, joinedGate } from "@strongroom/policy";
 import { equalBytes } from "@strongroom/runtime";
 import { AuditTrail } from "../audit/audit-trail.ts";
@@ -11,6 +11,7 @@ import { engineResult } from "../request/result.ts";
 import { admit, noHandler } from "./admit.ts";
 import { noteEmergency } from "./emergency.ts";
 import { requireMayWait } from "./gate.ts";
+import { callHandler } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { authorize, type Permit } from "./permit.ts";
 import { checkRate } from "./rate-limit.ts";
@@ -100,9 +101,9 @@ export class BatchOfWrites implements WriteBatch {
   /** Returns the state of a write, which outlasts a run of the transaction. */
   #partOf(given: BatchWrite, index: number): RequestState {
     const { services, systems, state: whole, tx } = this.#batch;
-    const { path, operation, body } = given;
+    const { path, operation, body, query = new Map() } = given;
     const shared = this.#sharedRequest();
-    const own = { id: `${shared.id}.${index + 1}`, operation, path, query: new Map(), via: shared.path };
+    const own = { id: `${shared.id}.${index + 1}`, operation, path, query, via: shared.path };
     const sent = { ...shared, ...own, ...(operation === "patch" && { contentType: "application/merge-patch+json" }) };
     const route = routeTo(systems, sent, servedPlace(services, tx, services.namespaces.tree(tx, "read"), sent));
     whole.parts ??= [];
@@ -165,9 +166,9 @@ async function write({ attempt, resolved, permit }: Authorized, passed: Gate | u
   state.trail.request(services.auditTable.settings(tx));
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) throw noHandler(state.request.path);
-  const { target, asked, context } = admitted;
+  const { target, asked } = admitted;
   if (target.match?.route.batchable !== true) throw notBatchable();
-  const response = await runCall(callOf(target.match, asked), context);
+  const response = await callHandler(attempt, admitted, callOf(target.match, asked));
   if (response.kind === "not-found") throw refused("there is no such secret");
   tx.requireRoom();
   const result = engineResult(response, target.mount.type);

@@ -65,6 +65,40 @@ describe("a request for a loaded snapshot", () => {
     expect([await recover("y", reads), await recover("x", recovers)]).toEqual([{ value: "old" }, { value: "old" }]);
   });
 
+  it("checks each recovery of a batch like a single one, and writes all or nothing", async () => {
+    const batch = (paths: object, options?: CallOptions, fields = {}) =>
+      world.data("update", "a/sys/batch-recover", { body: { snapshot_id: id, paths, ...fields }, ...options });
+    const paths = { "secret/y": "secret/x", "secret/none": "secret/none", "secret/x": "secret/x" };
+    for (const rights of [
+      { "a/secret/*": "read create update" },
+      { "a/secret/*": "recover" },
+      { "a/secret/x": "read recover", "a/secret/y": "recover" },
+    ]) {
+      const rules = Object.entries(rights).map(
+        ([path, list]) => `path "${path}" { capabilities = ${JSON.stringify(list.split(" "))} }`,
+      );
+      const token = await world.token("p", rules.join("\n"));
+      await expect(batch(paths, { token })).rejects.toMatchObject({ code: "permission_denied" });
+    }
+    await expect(batch(paths, {}, { snapshot_id: "other" })).rejects.toThrow("no snapshot with this id");
+    await expect(batch(paths, {}, { snapshot_id: `${id}:changed`, mode: "plan" })).rejects.toThrow("snapshot_id");
+    await expect(batch({ "secret/y": 1 })).rejects.toThrow("must be a string");
+    await expect(batch({ "sys/mounts/b": "sys/mounts/b" })).rejects.toThrow("only the secrets of KV mounts");
+    const results = (written: boolean) => ({
+      results: [
+        { data: { found: "missing", written } },
+        { data: { found: "absent", written: false } },
+        { data: { found: "different", written: false } },
+      ],
+    });
+    expect(await batch(paths, {}, { mode: "plan" })).toEqual(results(false));
+    expect(await batch(paths)).toEqual(results(true));
+    expect([await world.read("a/secret/y"), await world.read("a/secret/x")]).toEqual([
+      { value: "old" },
+      { value: "new" },
+    ]);
+  });
+
   it("takes a new mount for the old one only when that is gone", async () => {
     await world.write("a/sys/remount", { from: "secret", to: "moved" });
     await world.write("a/sys/mounts/secret", { type: "kv" });

@@ -109,6 +109,8 @@ export async function serveFromSnapshot(
   const support = present(target.match?.route.snapshots, "the path supports snapshots");
   const write = await rows.read((then) => support.recover?.(past(then), source.fields), tx.pacer);
   if (write !== undefined) return write(context, call.fields, use.mode);
+  // A listing of the snapshot also has its deleted secrets, and one of them must not fail a whole batch.
+  if (asked.state.write !== undefined) return { kind: "data", data: { found: "absent", written: false } };
   throw new LogicalError("unsupported_path", "the snapshot holds no secret at this path", { fromState: true });
 }
 

@@ -98,7 +98,7 @@ function writesOf(given: JsonNode | undefined): readonly BatchWrite[] {
 }
 
 /** Leaves out the custom metadata, since the whole response must fit into the row of an idempotency key. */
-function resultOf(result: CoreResult): JsonValue {
+export function resultOf(result: CoreResult): JsonValue {
   if (result.kind !== "data") return { data: null };
   const { data, warnings } = result;
   const warned = warnings && { warnings };
