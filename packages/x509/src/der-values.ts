@@ -19,6 +19,10 @@ export function required<T>(value: T | undefined): T {
   return value;
 }
 
+export function tagged(element: DerElement | undefined, tag: number): DerElement {
+  return required(element?.tag === tag ? element : undefined);
+}
+
 /** The members of the one constructed element in `der`, as views of it. */
 export function membersOf(der: Uint8Array | undefined): readonly DerElement[] {
   return children(elementsOf(der ?? ABSENT, 1)?.[0]);
@@ -42,11 +46,15 @@ export function explicitMember(elements: readonly DerElement[], number: number):
 /** The extensions inside the explicit tag `[number]` among `elements`. */
 export function extensionsIn(elements: readonly DerElement[], number: number): readonly Extension[] {
   const list = explicitMember(elements, number);
-  if (list === undefined) return [];
+  return list === undefined ? [] : extensionsOf(list);
+}
+
+export function extensionsOf(list: DerElement): readonly Extension[] {
   return required(elementsOf(list.contents, MAX_EXTENSIONS)).map((extension) => {
-    const parts = children(extension);
-    const critical = parts.length === 3 && required(parts[1]).contents.some((byte) => byte !== 0);
-    return { id: identifierOf(parts[0]), critical, value: required(parts.at(-1)).contents };
+    const parts = children(tagged(extension, DER_TAG.sequence));
+    const critical = parts.length > 2 && tagged(parts[1], DER_TAG.boolean).contents.some((byte) => byte !== 0);
+    const { contents: value } = tagged(parts.length > 3 ? undefined : parts.at(-1), DER_TAG.octetString);
+    return { id: identifierOf(tagged(parts[0], DER_TAG.objectIdentifier)), critical, value };
   });
 }
 

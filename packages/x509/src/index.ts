@@ -28,6 +28,7 @@ export {
   writeCsr,
 } from "./certificate.ts";
 export { CRL_LABEL, type CrlEntry, type CrlTemplate, crlEntry, readCrl, revokedMsOf, writeCrl } from "./crl.ts";
+export type { ParsedCsr } from "./csr-reader.ts";
 export {
   altNames,
   authorityAccess,
@@ -70,7 +71,7 @@ export {
   writeOcspResponse,
 } from "./ocsp.ts";
 export { loadLibrary, parseCertificate, parseCsr } from "./parse.ts";
-export type { ParsedCertificate, ParsedCsr, PathRules } from "./parser.ts";
+export type { ParsedCertificate, PathRules } from "./parser.ts";
 export { type Policy, policiesExtension } from "./policies.ts";
 export { newSerial, parseSerial, plainHex, requireSerial, withColons } from "./serial.ts";
 export {

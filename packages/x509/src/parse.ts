@@ -1,9 +1,10 @@
-/** Parses certificates and CSRs. A thread loads the parser when it first needs it. */
+/** Parses certificates and CSRs. A thread loads the parser of certificates when it first needs it. */
 import { present } from "@strongroom/runtime";
+import { type ParsedCsr, readCsr } from "./csr-reader.ts";
 import { invalid, X509Error } from "./errors.ts";
 import { loadSchemas } from "./library.ts";
 import { MAX_CERTIFICATE_BYTES } from "./limits.ts";
-import type { ParsedCertificate, ParsedCsr } from "./parser.ts";
+import type { ParsedCertificate } from "./parser.ts";
 
 type Parser = typeof import("./parser.ts");
 
@@ -19,9 +20,13 @@ export async function loadLibrary(): Promise<void> {
 /** Returns what `read` makes of `der`, whose `noun` names it in errors. Throws `X509Error`. */
 export function parse<T>(noun: string, der: Uint8Array, read: (library: Parser) => T): T {
   const library = present(parser, "the X.509 library is loaded before it parses");
+  return guarded(noun, der, () => read(library));
+}
+
+function guarded<T>(noun: string, der: Uint8Array, read: () => T): T {
   if (der.length > MAX_CERTIFICATE_BYTES) throw invalid(`the ${noun} is larger than 64 KiB`);
   try {
-    return read(library);
+    return read();
   } catch (cause) {
     throw cause instanceof X509Error ? cause : new X509Error(`the ${noun} could not be parsed`, { cause });
   }
@@ -35,6 +40,5 @@ export async function parseCertificate(der: Uint8Array): Promise<ParsedCertifica
 
 /** Verifies the signature, which proves that the client has the private key. Throws `X509Error`. */
 export async function parseCsr(der: Uint8Array): Promise<ParsedCsr> {
-  await loadLibrary();
-  return parse("certificate request", der, ({ readCsr }) => readCsr(der));
+  return guarded("certificate request", der, () => readCsr(der));
 }

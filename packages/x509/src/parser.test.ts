@@ -9,6 +9,7 @@ import { NO_NAMES } from "./alt-names.ts";
 import { explicit, implicit, integer, NULL, octets, sequence, sequenceOf, time } from "./asn1.ts";
 import { partsOf, writeCsr } from "./certificate.ts";
 import { crlEntry, readCrl, revokedMsOf, writeCrl } from "./crl.ts";
+import { readCsr } from "./csr-reader.ts";
 import { X509Error } from "./errors.ts";
 import { altNames, caConstraints, EXTENSION, extendedKeyUsage, keyUsage } from "./extensions.ts";
 import { checkNames } from "./limits.ts";
@@ -154,7 +155,7 @@ describe("hostile input", () => {
     const readers: [Uint8Array, (der: Uint8Array) => unknown][] = [
       [certificate, (der) => parse("certificate", der, ({ readCertificate }) => readCertificate(der))],
       [certificate, (der) => PeerCertificate.parse(der)?.rules],
-      [csr, (der) => parse("request", der, ({ readCsr }) => readCsr(der))],
+      [csr, (der) => parse("request", der, () => readCsr(der))],
       [await crlOf([crlEntry("01", 0)]), (der) => readCrl(der).entries.map(revokedMsOf)],
     ];
     for (const [sample, read] of readers) {

@@ -3,47 +3,24 @@
  * because chains are matched by them.
  */
 
-import { CertificationRequest } from "@peculiar/asn1-csr";
 import { AsnConvert } from "@peculiar/asn1-schema";
 import {
   BasicConstraints,
   Certificate,
   CertificatePolicies,
-  DirectoryString,
   ExtendedKeyUsage,
-  Extensions,
-  KeyUsage,
   type Name,
   PolicyConstraints,
-  SubjectAlternativeName,
   SubjectKeyIdentifier,
 } from "@peculiar/asn1-x509";
 import { toHex } from "@strongroom/runtime";
-import type { AltNames } from "./alt-names.ts";
-import { DER_TAG } from "./asn1.ts";
-import { distinctExtensions, EXTENSION_REQUEST, partsOf, type Validity } from "./certificate.ts";
-import { memberOf } from "./der-values.ts";
-import { invalid } from "./errors.ts";
+import { partsOf, type Validity } from "./certificate.ts";
+import { contentsOf, type ParsedCsr } from "./csr-reader.ts";
 import { EXTENSION, type Extension } from "./extensions.ts";
-import { checkStrength, keyHashOf, type PublicKey, publicObjectOf, specOf } from "./key-pair.ts";
+import { keyHashOf, publicObjectOf, specOf } from "./key-pair.ts";
 import { serialOf } from "./serial.ts";
-import { isSignedBy } from "./signature.ts";
-import { ATTRIBUTES, type Subject } from "./subject.ts";
+import { ATTRIBUTES } from "./subject.ts";
 import { alternativeNamesOf, type NameRules, nameRulesOf, type TypedName } from "./verify/typed-names.ts";
-
-export interface ParsedCsr {
-  /** Name in DER. */
-  readonly subject: Uint8Array;
-  readonly attributes: ReadonlyMap<keyof Subject, readonly string[]>;
-  /** The last one of the subject; empty if there is none. */
-  readonly commonName: string;
-  /** The alternative names, without names of other types, and without other names that are not text. */
-  readonly altNames: AltNames;
-  readonly key: PublicKey;
-  readonly extensions: readonly Extension[];
-  /** A mask of `KEY_USAGE`; undefined without the extension. */
-  readonly keyUsage: number | undefined;
-}
 
 export interface ParsedCertificate extends ParsedCsr, Validity {
   readonly der: Uint8Array;
@@ -87,7 +64,12 @@ export function readPathRules(extensions: readonly Extension[]): PathRules {
 export function readCertificate(der: Uint8Array): ParsedCertificate {
   const { tbsCertificate: parsed } = AsnConvert.parse(der, Certificate);
   const { issuer, subject, spki } = partsOf(der);
-  const contents = contentsOf(parsed.subject, parsed.extensions ?? new Extensions());
+  const extensions = Array.from(parsed.extensions ?? [], ({ extnID, critical, extnValue }) => ({
+    id: extnID,
+    critical,
+    value: new Uint8Array(extnValue.buffer),
+  }));
+  const contents = contentsOf(subject, extensions);
   const constraints = extensionValue(contents.extensions, EXTENSION.basicConstraints, BasicConstraints);
   const keyId = extensionValue(contents.extensions, EXTENSION.subjectKeyId, SubjectKeyIdentifier);
   return {
@@ -106,65 +88,15 @@ export function readCertificate(der: Uint8Array): ParsedCertificate {
   };
 }
 
-export function readCsr(der: Uint8Array): ParsedCsr {
-  const { subject, attributes } = AsnConvert.parse(der, CertificationRequest).certificationRequestInfo;
-  const body = memberOf(der, 0).bytes;
-  const spki = memberOf(body, 2).bytes;
-  const publicKey = publicObjectOf(spki);
-  const key = { ...specOf(publicKey), spki };
-  checkStrength(key);
-  if (!isSignedBy(der, publicKey, { allowsSha1: true })) throw invalid("request signature invalid");
-  const requested = attributes.find(({ type }) => type === EXTENSION_REQUEST)?.values[0];
-  const extensions = requested === undefined ? new Extensions() : AsnConvert.parse(requested, Extensions);
-  return { ...contentsOf(subject, extensions), subject: memberOf(body, 1).bytes, key };
-}
-
-function contentsOf(subject: Name, parsed: Extensions): Omit<ParsedCsr, "subject" | "key"> {
-  const extensions = Array.from(parsed, ({ extnID, critical, extnValue }) => ({
-    id: extnID,
-    critical,
-    value: new Uint8Array(extnValue.buffer),
-  }));
-  distinctExtensions(extensions);
-  const pairs = pairsOf(subject);
-  const attributes = new Map(
-    ATTRIBUTES.map(({ field, id }) => [field, pairs.filter(({ type }) => type === id).map(({ value }) => value)]),
-  );
-  return {
-    attributes,
-    commonName: attributes.get("common_name")?.at(-1) ?? "",
-    altNames: altNamesOf(extensions),
-    extensions,
-    keyUsage: extensionValue(extensions, EXTENSION.keyUsage, KeyUsage)?.toNumber(),
-  };
-}
-
-function altNamesOf(extensions: readonly Extension[]): AltNames {
-  const names = [...(extensionValue(extensions, EXTENSION.altNames, SubjectAlternativeName) ?? [])];
-  return {
-    dns: names.flatMap((name) => name.dNSName ?? []),
-    emails: names.flatMap((name) => name.rfc822Name ?? []),
-    ips: names.flatMap((name) => name.iPAddress ?? []),
-    uris: names.flatMap((name) => name.uniformResourceIdentifier ?? []),
-    others: names
-      .flatMap((name) => name.otherName ?? [])
-      .filter(({ value }) => new Uint8Array(value)[0] === DER_TAG.utf8String)
-      .map(({ typeId, value }) => ({ oid: typeId, value: AsnConvert.parse(value, DirectoryString).toString() })),
-  };
-}
-
 function extensionValue<T>(extensions: readonly Extension[], id: string, schema: new () => T): T | undefined {
   const found = extensions.find((extension) => extension.id === id);
   return found === undefined ? undefined : AsnConvert.parse(found.value, schema);
 }
 
-function pairsOf(name: Name): { type: string; value: string }[] {
-  return [...name].flatMap((part) => Array.from(part, ({ type, value }) => ({ type, value: value.toString() })));
-}
-
 function nameText(name: Name): string {
   const labelOf = (type: string): string => ATTRIBUTES.find(({ id }) => id === type)?.label ?? type;
-  return pairsOf(name)
+  return [...name]
+    .flatMap((part) => Array.from(part, ({ type, value }) => ({ type, value: value.toString() })))
     .reverse()
     .map(({ type, value }) => `${labelOf(type)}=${value.replaceAll(/[,+"\\<>;]/g, "\\$&")}`)
     .join(",");

@@ -75,7 +75,7 @@ function typedName(element: DerElement): TypedName {
 }
 
 /** Such as `10.0.0.1`, or `10.0.0.0/8` if a mask follows. */
-function networkText(bytes: Uint8Array): string {
+export function networkText(bytes: Uint8Array): string {
   if (bytes.length === 16) return new SocketAddress({ address: addressText(bytes), family: "ipv6" }).address;
   if (bytes.length !== 8 && bytes.length !== 32) return addressText(bytes);
   const half = bytes.length / 2;
