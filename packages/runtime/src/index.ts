@@ -69,7 +69,7 @@ export { shellQuoted } from "./shell-quote.ts";
 export { slabBytes, slabCopy } from "./slab.ts";
 export { sleep } from "./sleep.ts";
 export { Slots } from "./slots.ts";
-export { Cohort, NEXT_STAGE, Regrouping } from "./stages.ts";
+export { Cohort, NEXT_STAGE } from "./stages.ts";
 export { asUtf8, decodeText, decodeTextLoosely, LINE_FEED, TextEncodingError } from "./text.ts";
 export type { Cancel, Timers } from "./timers.ts";
 export { trimAround, trimEnd } from "./trim.ts";

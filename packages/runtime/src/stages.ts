@@ -27,28 +27,3 @@ export class Cohort {
     return this.#gathered;
   }
 }
-
-interface Group {
-  running: number;
-  readonly ended: PromiseWithResolvers<void>;
-}
-
-/** Keeps requests together across short work on another thread, which would otherwise resume each in a turn of its own. */
-export class Regrouping {
-  /** The group takes further work until the first has ended, so steady load cannot hold it up. */
-  #open: Group | undefined;
-
-  /** Settles like `work`, but only when all work that has begun beside it has ended too. */
-  async after<T>(work: Promise<T>): Promise<T> {
-    this.#open ??= { running: 0, ended: Promise.withResolvers() };
-    const group = this.#open;
-    group.running++;
-    try {
-      return await work;
-    } finally {
-      if (this.#open === group) this.#open = undefined;
-      if (--group.running === 0) group.ended.resolve();
-      await group.ended.promise;
-    }
-  }
-}

@@ -2,7 +2,7 @@
  * Records which batch tokens may still be valid, for reviews of access. Tokens that differ only in their times, metadata,
  * secret ID and display name share a record. It expires somewhat later than they do, so most logins write nothing.
  */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { expiringRows, type TokenCreators } from "@strongroom/logical";
 import { NO_BYTES } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -60,7 +60,7 @@ export class BatchLogins implements BackgroundTask {
   record(tx: Transaction, token: TokenEntry): TokenEntry {
     const origin = token.origin && { ...token.origin, credential: undefined };
     const shared = encodeTokenEntry({ ...token, ...UNSHARED, origin });
-    const id = createHash("sha256").update(shared).digest("base64url").slice(0, ID_CHARACTERS);
+    const id = hash("sha256", shared, "base64url").slice(0, ID_CHARACTERS);
     const recorded = { ...token, record: { id, seenMs: this.#parts.cutoffs.latestMs(tx, token) } };
     const view = this.#parts.rows.view(tx);
     const known = view.decoded(DIRECTORY + id, decodeTokenEntry);
