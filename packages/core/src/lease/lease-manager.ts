@@ -20,18 +20,11 @@ import type { LeaseInternals } from "./lease-internals.ts";
 import { tokenRange } from "./lease-keys.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
 import { leaseIdOf, leaseOwner, leaseSuffix, refsOf } from "./lease-paths.ts";
-import type { LeaseRef, LeaseRows } from "./lease-rows.ts";
-import type { Lease, LeaseStore, NewLease } from "./lease-store.ts";
+import type { LeaseRows } from "./lease-rows.ts";
+import type { FoundLease, Lease, LeaseStore, NewLease } from "./lease-store.ts";
 
 const ID_LENGTH = 24;
 const LEASES_PER_PAGE = 256;
-
-export interface FoundLease {
-  readonly ref: LeaseRef;
-  readonly entry: LeaseEntry;
-  /** Its current id; the client's may be from before its mount moved. */
-  readonly leaseId: string;
-}
 
 export interface LeaseManagerParts {
   readonly barrier: Barrier;
@@ -122,6 +115,7 @@ export class LeaseManager implements LeaseStore {
     if (found === undefined || found.entry.state !== "live") return undefined;
     const { entry, ref } = found;
     return {
+      found,
       leaseId: found.leaseId,
       kind: entry.kind,
       path: found.leaseId.slice(0, found.leaseId.lastIndexOf("/")),
@@ -139,10 +133,10 @@ export class LeaseManager implements LeaseStore {
 
   renew(
     tx: Transaction,
-    leaseId: string,
+    lease: string | FoundLease,
     to: { readonly expireTimeMs: number; readonly internal?: Internal; readonly renewable?: boolean },
   ): void {
-    const found = this.find(tx, leaseId, "write");
+    const found = typeof lease === "string" ? this.find(tx, lease, "write") : lease;
     if (found === undefined || found.entry.state !== "live") throw unknownLease();
     const { rows, nowMs, metrics } = this.#parts;
     metrics.renewals.add();

@@ -22,10 +22,10 @@ import { ownerId } from "../common/namespace.ts";
 import type { Mount, MountTable } from "../mounts/mount-table.ts";
 import type { LaneHealth } from "./lane-health.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
-import type { FoundLease, LeaseManagerParts } from "./lease-manager.ts";
+import type { LeaseManagerParts } from "./lease-manager.ts";
 import { leaseIdOf, leaseOwner } from "./lease-paths.ts";
 import type { LeaseRef } from "./lease-rows.ts";
-import type { TokenExpiry } from "./lease-store.ts";
+import type { FoundLease, TokenExpiry } from "./lease-store.ts";
 import { OBSTACLES, type Obstacle, type ParkedLeases } from "./parked-leases.ts";
 import { storeWarnings } from "./revocation-warnings.ts";
 

@@ -6,6 +6,8 @@ import type { HeldLease, Internal, Origin } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { Owned } from "../common/namespace.ts";
+import type { LeaseEntry } from "./lease-entry.ts";
+import type { LeaseRef } from "./lease-rows.ts";
 
 /** Says which cutoffs of a namespace end something that was issued (`token/cutoffs.ts`). */
 export interface Provenance extends Owned {
@@ -37,7 +39,17 @@ export interface NewLease {
   readonly origin: Pick<Origin, "bounds" | "creator" | "credentialOwner">;
 }
 
-export interface Lease extends Omit<NewLease, "origin">, Omit<HeldLease, "path" | "incrementSeconds"> {}
+export interface FoundLease {
+  readonly ref: LeaseRef;
+  readonly entry: LeaseEntry;
+  /** Its current id; the client's may be from before its mount moved. */
+  readonly leaseId: string;
+}
+
+export interface Lease extends Omit<NewLease, "origin">, Omit<HeldLease, "path" | "incrementSeconds"> {
+  /** Its row, with which `renew` needs no second lookup. */
+  readonly found: FoundLease;
+}
 
 export interface LeaseStore {
   /**
@@ -52,8 +64,12 @@ export interface LeaseStore {
   settle(tx: Transaction, leaseId: string, outcome: "live" | "revoke" | "forget", internal?: Internal): boolean;
   /** Undefined if it does not exist or is being revoked. Guarded. */
   lookup(tx: Transaction, leaseId: string): Lease | undefined;
-  /** Changes the lease's expiry. */
-  renew(tx: Transaction, leaseId: string, to: { readonly expireTimeMs: number; readonly internal?: Internal }): void;
+  /** Changes the expiry of a lease, given by its id, or by a row that `tx` has found and not changed since. */
+  renew(
+    tx: Transaction,
+    lease: string | FoundLease,
+    to: { readonly expireTimeMs: number; readonly internal?: Internal },
+  ): void;
   /** Deletes a lease of any namespace that has no effect to undo, as the sweep of a token does with the token's own. */
   release(tx: Transaction, leaseId: string): void;
   /**

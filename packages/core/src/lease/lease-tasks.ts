@@ -16,8 +16,9 @@ import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { adjustLeaseCount } from "../quotas/lease-counts.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import { batchHolder, DUE_LEASES, isTaskKey, taskKey, taskRange } from "./lease-keys.ts";
-import type { FoundLease, LeaseManager, LeaseManagerParts } from "./lease-manager.ts";
+import type { LeaseManager, LeaseManagerParts } from "./lease-manager.ts";
 import { prefixesOf } from "./lease-paths.ts";
+import type { FoundLease } from "./lease-store.ts";
 
 /**
  * Ends all leases under `prefix` of a mount that were created before the task: compared by their positions in the log,

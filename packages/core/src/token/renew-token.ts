@@ -7,6 +7,7 @@ import { type MountInfo, refused, type TokenGrant } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { calculateTtl, leastOf } from "../common/ttl.ts";
 import { boundWarning, secondsUntil } from "../identity/bounds.ts";
+import type { Lease } from "../lease/lease-store.ts";
 import type { AuthInfo } from "../request/request.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { authInfo } from "./token-issuer.ts";
@@ -24,6 +25,8 @@ export interface Renewal {
   readonly grant: TokenGrant | undefined;
   /** The token's role with its current settings; undefined for a token that no role created. */
   readonly role: Pick<TokenRole, "periodSeconds" | "explicitMaxTtlSeconds"> | undefined;
+  /** The token's lease, as the transaction has looked it up; undefined if it has none. */
+  readonly lease: Lease | undefined;
   /** The token id for the response. */
   readonly clientToken: Uint8Array;
 }
@@ -58,7 +61,8 @@ export function renewToken(
   const issueTimeMs = Math.floor(nowMs);
   const expireTimeMs = issueTimeMs + ttlSeconds * 1000;
   const internal = grant === undefined ? undefined : { internal: grant.internal };
-  if (entry.leaseHandle !== "") leases.renew(tx, entry.leaseHandle, { expireTimeMs, ...internal });
+  if (entry.leaseHandle !== "")
+    leases.renew(tx, renewal.lease?.found ?? entry.leaseHandle, { expireTimeMs, ...internal });
   const renewed = { ...entry, periodSeconds, issueTimeMs, expireTimeMs };
   store.put(tx, hash, renewed);
   return { auth: { ...authInfo(renewed, renewal.clientToken), leaseDurationSeconds: ttlSeconds }, warnings };

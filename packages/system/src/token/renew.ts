@@ -9,6 +9,7 @@ import {
   type SystemPath,
 } from "@strongroom/core/endpoint";
 import { EMPTY_IDENTITY, grantingIdentity, syncGroups, withIdentity } from "@strongroom/core/identity";
+import type { Lease } from "@strongroom/core/lease";
 import { findMount } from "@strongroom/core/mounts";
 import { requireAvailable } from "@strongroom/core/namespaces";
 import { isBatchId, renewToken, type TokenEntry, type TokenRole } from "@strongroom/core/token";
@@ -147,7 +148,8 @@ function renewal<S extends FieldSchemas>(
     longestMs: OUTSIDE_LIMIT_MS,
     preparesOnDemand: true,
     prepare: async (context, fields): Promise<Prepared> => {
-      const login = loginOf(services, context, find(context, fields));
+      const token = find(context, fields);
+      const login = loginOf(services, context, token, leaseOf(services, context, token));
       const { deadlineMs, signal } = context.request;
       const { kdf } = services.dependencies;
       const isAnyRevoked: RevocationCheck = (names) => services.revocations.isAnyRevoked(context.transaction, names);
@@ -167,7 +169,8 @@ async function renew(services: Services, context: SystemContext, token: Renewed)
   if (token.entry.type === "batch") throw batch();
   if (services.identities.predatesRestore(transaction, namespaceOf(transaction), token.entry))
     throw refused("token not found");
-  const login = loginOf(services, context, token);
+  const lease = leaseOf(services, context, token);
+  const login = loginOf(services, context, token, lease);
   const grant = login && (await currentGrant(login, context.prepared as Prepared | undefined));
   if (grant !== undefined && "kind" in grant) return grant;
   const { identities } = services;
@@ -182,6 +185,7 @@ async function renew(services: Services, context: SystemContext, token: Renewed)
     nowMs,
     mount: login?.context.mount ?? services.mounts.table(transaction, "read").token.info,
     grant,
+    lease,
     role: roleOf(services, context, token.entry),
     clientToken: token.clientToken,
   });
@@ -190,14 +194,18 @@ async function renew(services: Services, context: SystemContext, token: Renewed)
   return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
 }
 
+function leaseOf({ tokens }: Services, { transaction }: SystemContext, { entry }: Renewed): Lease | undefined {
+  return entry.leaseHandle === "" ? undefined : tokens.leases.lookup(transaction, entry.leaseHandle);
+}
+
 /** Undefined for a token that no login created. */
 function loginOf(
-  { mounts, tokens, dependencies }: Services,
+  { mounts, dependencies }: Services,
   context: SystemContext,
   { entry, incrementSeconds }: Renewed,
+  lease: Lease | undefined,
 ): Login | undefined {
   const { transaction, nowMs, presentMs } = context;
-  const lease = entry.leaseHandle === "" ? undefined : tokens.leases.lookup(transaction, entry.leaseHandle);
   const table = mounts.table(transaction, "read");
   const engine = (lease === undefined ? undefined : table.byUuid.get(lease.mountUuid)) ?? findMount(table, entry.path);
   if (engine === undefined) return undefined;
