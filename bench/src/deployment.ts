@@ -10,7 +10,7 @@ import { closedLoop } from "./closed-loop.ts";
 import { type Connection, connectionsTo } from "./connection.ts";
 import { isStrongroom, measured, medianRow, multiples, type Round, ratioText, rowOf } from "./contest.ts";
 import { type DeploymentRow, deploymentTable, type State } from "./deployment-table.ts";
-import { enableJwt, JWT_ROLE } from "./jwt-login.ts";
+import { enableJwt, JWT_ROLE, POD_CLAIMS } from "./jwt-login.ts";
 import { saveResult } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions, UsageError } from "./options.ts";
@@ -95,7 +95,7 @@ class Application {
 
   async prepare(): Promise<void> {
     const post = (path: string, body: object) => this.subject.asRoot("POST", path, body);
-    this.#login = JSON.stringify({ role: "shop", jwt: await enableJwt(post) });
+    this.#login = JSON.stringify({ role: "shop", jwt: (await enableJwt(post))(POD_CLAIMS) });
     await post("auth/jwt/role/shop", { ...JWT_ROLE, token_policies: ["bench"] });
     for (const path of SECRETS) await post(path, { data: { password: "p".repeat(100) } });
   }

@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
+import { present } from "@strongroom/runtime";
 import { isInLoopback } from "@strongroom/test/loopback-network";
 import { closedLoop, forSeconds } from "./closed-loop.ts";
 import type { Connection } from "./connection.ts";
@@ -99,6 +100,18 @@ async function entrantOf(kind: Kind, fixtures: Fixtures): Promise<Entrant> {
   const token = await fixtures.applicationToken();
   const requests = await kind.prepare(fixtures);
   let sent = 0;
+  const { grpc } = kind;
+  const grpcClients = grpc === undefined ? [] : await fixtures.grpcClients(token);
+  if (grpc !== undefined && grpcClients.length > 0) {
+    const connect = async (clients: number) => {
+      const used = Array.from({ length: clients }, (_, i) =>
+        present(grpcClients[i % grpcClients.length], "a node has a client"),
+      );
+      return (seconds: number) =>
+        closedLoop(used, { work: (client) => grpc(client, sent++), goesOn: forSeconds(seconds) });
+    };
+    return { subject: fixtures.subject, work: kind.name, recipe: { connect } };
+  }
   const work = (connection: Connection) => connection.send({ ...(!kind.isLogin && { token }), ...requests(sent++) });
   const connect = async (clients: number) => {
     const used = connections.slice(0, clients);

@@ -23,6 +23,8 @@ export interface Servers {
 export interface Subject extends Servers {
   /** The CA of the nodes' certificates, in PEM. */
   readonly ca: string;
+  /** The gRPC listeners, which only Strongroom has. */
+  readonly addresses?: readonly string[];
   readonly asRoot: Call;
   /** A token whose one policy allows what the benchmark does. */
   readonly token: string;

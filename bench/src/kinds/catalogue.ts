@@ -1,6 +1,8 @@
 /** The kinds of request, in the order of a run. Those that change what later requests would find come last. */
 import { execFileSync } from "node:child_process";
 import { generateKeyPairSync, randomBytes } from "node:crypto";
+import type { StrongroomClient } from "@strongroom/client";
+import { present } from "@strongroom/runtime";
 import type { Request } from "../connection.ts";
 import { inParallel } from "../in-parallel.ts";
 import { KEYS } from "../wrk.ts";
@@ -19,6 +21,8 @@ export interface Kind {
   readonly hasBusyRow?: true;
   /** OpenBao's standbys answer it with status 500, so its clients use the active node. */
   readonly failsOnStandby?: true;
+  /** Sends the n-th request to Strongroom through gRPC. The peers get it through HTTP, and the medians leave the kind out. */
+  readonly grpc?: (client: StrongroomClient, n: number) => Promise<unknown>;
   /** The known reason for a lower rate than a peer's. */
   readonly paysFor?: string;
 }
@@ -30,8 +34,25 @@ const RENEW = "auth/token/renew-self";
 const USES = 100_000_000;
 
 export const KINDS: readonly Kind[] = [
-  { name: "KV write", prepare: (f) => f.secrets().then(() => (n) => post(secretPath(n), secretOf(n))) },
+  { name: "KV write", prepare: writes },
   { name: "KV read", prepare: (f) => reads(f, [{}]) },
+  {
+    name: "KV write, gRPC",
+    prepare: writes,
+    grpc: (client, n) => client.kv("secret").put(secretName(n), secretOf(n).data),
+  },
+  {
+    name: "KV read, gRPC",
+    prepare: (f) => reads(f, [{}]),
+    grpc: async (client, n) => present(await client.kv("secret").get(secretName(n)), "the secret exists"),
+  },
+  {
+    name: "KV read, 20 groups",
+    async prepare(f) {
+      const { client_token: token } = await f.write("auth/jwt/login", await f.personLogin());
+      return reads(f, [{ token: String(token) }]);
+    },
+  },
   {
     name: "KV read, 50 keys",
     prepare: (f) => readsOf(f, "keys", Object.fromEntries(times(50, (i) => [`SETTING_${i}`, `${i}`.padEnd(24, "v")]))),
@@ -84,8 +105,13 @@ export const KINDS: readonly Kind[] = [
   {
     name: "JWT login, batch token",
     isLogin: true,
-    paysFor: "a majority confirms that its role and keys are current, and WebCrypto verifies on another thread",
+    paysFor: "a majority confirms that its role and keys are current",
     prepare: async (f) => always("auth/jwt/login", await f.jwtLogin("batch")),
+  },
+  {
+    name: "JWT login, 20 groups",
+    isLogin: true,
+    prepare: async (f) => always("auth/jwt/login", await f.personLogin()),
   },
   {
     name: "password login",
@@ -184,8 +210,17 @@ function always(path: string, body?: object): Requests {
   return () => request;
 }
 
+function secretName(n: number): string {
+  return `bench/${n % KEYS}`;
+}
+
 function secretPath(n: number): string {
-  return `secret/data/bench/${n % KEYS}`;
+  return `secret/data/${secretName(n)}`;
+}
+
+async function writes(f: Fixtures): Promise<Requests> {
+  await f.secrets();
+  return (n) => post(secretPath(n), secretOf(n));
 }
 
 /** Reads all secrets of the folder in turn, with each variant in turn. */
@@ -216,8 +251,13 @@ function readRule(folder: string): string {
   return `path "secret/data/${folder}/*" { capabilities = ["read"] }`;
 }
 
+/** Returns a request as cert-manager makes it for a service: with the names in the cluster, and the default key usages. */
 function newCsr(): string {
-  const args = `req -subj /CN=${HOST.common_name} -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout -`;
+  const names = [HOST.common_name, "web.shop.svc", "web.shop.svc.cluster.local"].map((name) => `DNS:${name}`);
+  const args = [
+    `req -subj /CN=${HOST.common_name} -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout -`,
+    `-addext subjectAltName=${names.join()} -addext keyUsage=critical,digitalSignature,keyEncipherment`,
+  ].join(" ");
   const pems = execFileSync("openssl", args.split(" "), { encoding: "utf8", stdio: "pipe" });
   return pems.slice(pems.indexOf("-----BEGIN CERTIFICATE REQUEST"));
 }

@@ -1,14 +1,17 @@
 /** The mounts, roles and tokens that several kinds need. Each is created at its first use, so a selection starts quickly. */
 
+import { StrongroomClient } from "@strongroom/client";
 import { type Connection, connectionsTo } from "../connection.ts";
 import { inParallel } from "../in-parallel.ts";
-import { enableJwt, JWT_ROLE } from "../jwt-login.ts";
+import { enableJwt, JWT_ROLE, POD_CLAIMS } from "../jwt-login.ts";
 import { leaderFirst, type Subject } from "../subject.ts";
 import { KEYS } from "../wrk.ts";
 import type { Postgres } from "./postgres.ts";
 
+const PERSON_GROUPS = 20;
+
 /** Returns the body of a write whose value has 512 bytes. */
-export function secretOf(n: number): object {
+export function secretOf(n: number): { readonly data: { readonly value: string } } {
   return { data: { value: String(n).padEnd(512, "v") } };
 }
 
@@ -17,6 +20,7 @@ export class Fixtures {
   readonly postgres: Postgres;
   readonly #created = new Map<string, unknown>();
   #connections: readonly Connection[] = [];
+  #clients: readonly StrongroomClient[] = [];
 
   constructor(subject: Subject, postgres: Postgres) {
     this.subject = subject;
@@ -33,7 +37,19 @@ export class Fixtures {
     return this.#connections;
   }
 
+  /** Returns a gRPC client of each node, which `disconnect` closes; none for a product without gRPC. */
+  async grpcClients(token: string): Promise<readonly StrongroomClient[]> {
+    const { addresses = [], ca: caCert } = this.subject;
+    const connecting = addresses.map((address) =>
+      StrongroomClient.connect({ address, discover: false, caCert, token }),
+    );
+    this.#clients = await Promise.all(connecting);
+    return this.#clients;
+  }
+
   disconnect(): void {
+    for (const client of this.#clients) client.close();
+    this.#clients = [];
     for (const connection of this.#connections) connection.close();
   }
 
@@ -63,9 +79,35 @@ export class Fixtures {
 
   /** Returns the body of a login for a token of this type. */
   async jwtLogin(type: "service" | "batch"): Promise<object> {
-    const jwt = await this.#once("jwt", () => enableJwt((path, body) => this.write(path, body)));
+    const jwt = (await this.#signer())(POD_CLAIMS);
     await this.write(`auth/jwt/role/${type}`, { ...JWT_ROLE, token_type: type, token_policies: ["application"] });
     return { role: type, jwt };
+  }
+
+  /** Returns the body of a login by a person whose groups, which the provider names, each have a policy. */
+  personLogin(): Promise<object> {
+    return this.#once("person", async () => {
+      const signed = await this.#signer();
+      const { data } = await this.subject.asRoot("GET", "sys/auth");
+      const mount_accessor = (data as Record<string, { readonly accessor: string }>)["jwt/"]?.accessor;
+      const groups = await inParallel(PERSON_GROUPS, async (i) => {
+        const [name, folder] = [`department-${i}`, i === 0 ? "bench" : `department-${i}`];
+        const policy = `path "secret/data/${folder}/*" { capabilities = ["read"] }`;
+        await this.write(`sys/policies/acl/${name}`, { policy });
+        const { id } = await this.write("identity/group", { name, type: "external", policies: [name] });
+        await this.write("identity/group-alias", { name, mount_accessor, canonical_id: id });
+        return name;
+      });
+      const claims = {
+        user_claim: "email",
+        groups_claim: "groups",
+        bound_claims: {},
+        claim_mappings: { name: "name" },
+      };
+      await this.write("auth/jwt/role/person", { ...JWT_ROLE, ...claims });
+      const person = { sub: crypto.randomUUID(), email: "ada@bench.test", email_verified: true, name: "Ada", groups };
+      return { role: "person", jwt: signed(person) };
+    });
   }
 
   /** Returns the token of most kinds. It comes from a login, so it has an entity. */
@@ -92,6 +134,10 @@ export class Fixtures {
     const role = { key_type: "ec", ttl: "24h", allow_any_name: true, no_store: name === "unstored" };
     await this.write(`pki/roles/${name}`, role);
     return name;
+  }
+
+  #signer(): ReturnType<typeof enableJwt> {
+    return this.#once("jwt", () => enableJwt((path, body) => this.write(path, body)));
   }
 
   /** A failure is not kept, so the next kind tries again. */

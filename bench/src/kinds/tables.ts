@@ -25,7 +25,7 @@ export interface KindsResult {
 
 /** Returns the comparisons with the faster peer, the best first. */
 export function ranking(result: KindsResult, clients: number): readonly Multiple[] {
-  const rows = rowsOf(result).filter((row) => row.clients === clients);
+  const rows = rankedRows(result).filter((row) => row.clients === clients);
   return multiples(rows).sort((a, b) => b.throughput.median - a.throughput.median);
 }
 
@@ -109,12 +109,12 @@ export function ratesTable(result: KindsResult, clients: number): string {
 
 /** Gives the medians of the cluster with read leases, if it has served all kinds of the result. */
 function leasesLine(result: KindsResult): readonly string[] {
-  const rows = rowsOf(result).flatMap((row) => {
+  const rows = rankedRows(result).flatMap((row) => {
     if (row.subject === "strongroom") return [];
     return row.subject === LEASES ? { ...row, subject: "strongroom" } : row;
   });
   const all = multiples(rows);
-  if (all.length === 0 || all.length < multiples(rowsOf(result)).length) return [];
+  if (all.length === 0 || all.length < multiples(rankedRows(result)).length) return [];
   const [one, many] = CLIENTS.map((count) =>
     middle(
       all.filter(({ clients }) => clients === count),
@@ -132,6 +132,11 @@ function generalReason(behind: readonly Multiple[]): string {
 
 function rowsOf({ kinds }: KindsResult): readonly Row[] {
   return KINDS.flatMap(({ name }) => kinds[name]?.rows ?? []);
+}
+
+/** Leaves out the kinds in which the products get their requests through different protocols. */
+function rankedRows({ kinds }: KindsResult): readonly Row[] {
+  return KINDS.flatMap(({ name, grpc }) => (grpc === undefined ? (kinds[name]?.rows ?? []) : []));
 }
 
 function isBehind({ throughput }: Multiple): boolean {
