@@ -47,6 +47,16 @@ export const AUDIT_DELETED_EARLY: ConditionKind = defineCondition({
     "Free space on the disk of the audit directory, or enlarge it. Otherwise lower retention_size in audit_stream.",
 });
 
+export const AUDIT_HISTORY_SHORT: ConditionKind = defineCondition({
+  name: "audit_history_short",
+  severity: "warning",
+  scope: "node",
+  summary:
+    "The node's audit records have reached their size limit, so searches and offboardings see fewer days than configured.",
+  remedy:
+    "Raise retention_size in audit_stream, and restart the node. To accept the shorter history, lower retention_age.",
+});
+
 export const AUDIT_RECORDS_DROPPED: ConditionKind = defineCondition({
   name: "audit_records_dropped",
   severity: "critical",

@@ -39,6 +39,7 @@ export { underOwnName } from "./search/own-name.ts";
 export { describeGap, mergePages, positionOf } from "./search/page.ts";
 export { AUDITED_OPERATIONS, EVERY_REQUEST, parseSearchQuery } from "./search/parse-query.ts";
 export { searchFiles } from "./search/search-files.ts";
+export { coveredSinceMs } from "./search/search-streams.ts";
 export { indexKey } from "./search/segment-index.ts";
 export type { FoundRequest, OtherNames, SearchGap, SearchPage, SearchQuery } from "./search/types.ts";
 export { HeadKeeper } from "./signing/head-keeper.ts";

@@ -1,11 +1,19 @@
 /** Finds the files for a verification or a search, and reads their lines, with constant memory. */
-import { closeSync, createReadStream, openSync, readdirSync, readSync, statSync } from "node:fs";
+import { closeSync, createReadStream, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { setImmediate } from "node:timers/promises";
 import { constants, createGunzip, gunzipSync } from "node:zlib";
-import { asError, LINE_FEED, StrongroomError } from "@strongroom/runtime";
+import { asError, LINE_FEED } from "@strongroom/runtime";
 import { RECORD_START } from "./stream/lines.ts";
 import { segmentsOf } from "./stream/names.ts";
+import {
+  CompressedFileError,
+  compressedFileOf,
+  contentOf,
+  namesIn,
+  UNFINISHED_SUFFIX,
+} from "./stream/segment-files.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 export const MAX_LINE_BYTES: number = 16 * 1024 * 1024;
@@ -15,24 +23,27 @@ const GZIP_HEAD_BYTES = 4096;
 /** Log rotation can compress with these too. Such a file must not be passed over as if it held no records. */
 export const OTHER_COMPRESSION: RegExp = /\.(?:xz|bz2|zst|lz4|zip)$/;
 
-/** A rotated file is compressed in a way that the reader cannot undo. */
-class CompressedFileError extends StrongroomError {
-  readonly code = "compressed_audit_file";
-}
-
 /** The file itself, the segments of a node's audit directory, or `recordFilesIn` another. Throws Node's errors. */
 export function auditFilesOf(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path];
-  const segments = segmentsOf(readdirSync(path));
+  const segments = segmentsOf(namesIn(path));
   return segments.length > 0 ? segments.map(({ name }) => join(path, name)) : recordFilesIn(path);
 }
 
 /** The files with audit records, as left by devices and log rotation. They may be compressed. Throws Node's errors. */
 export function recordFilesIn(directory: string): readonly string[] {
-  return readdirSync(directory)
-    .sort()
-    .map((name) => join(directory, name))
-    .filter((file) => statSync(file).isFile() && (OTHER_COMPRESSION.test(file) || mayHaveRecords(file)));
+  return storedFilesIn(directory).filter(
+    (file) =>
+      compressedFileOf(file) !== undefined ||
+      (statSync(file).isFile() && (OTHER_COMPRESSION.test(file) || mayHaveRecords(file))),
+  );
+}
+
+function storedFilesIn(directory: string): readonly string[] {
+  return namesIn(directory)
+    .filter((name) => !name.endsWith(UNFINISHED_SUFFIX))
+    .toSorted()
+    .map((name) => join(directory, name));
 }
 
 function mayHaveRecords(file: string): boolean {
@@ -71,8 +82,13 @@ export class LineSplitter {
   }
 }
 
-/** Throws `CompressedFileError` for a compressed file. */
+/** Also reads a segment that its node has compressed. Throws `CompressedFileError` for another compressed file. */
 export function readPlain(file: string, splitter: LineSplitter): void {
+  const compressed = compressedFileOf(file);
+  if (compressed !== undefined) {
+    for (const lines of contentOf(compressed)) splitter.add(lines);
+    return;
+  }
   refuseCompressed(file);
   const fd = openSync(file, "r");
   try {
@@ -92,6 +108,14 @@ export async function readPlainOrGzip(file: string, splitter: LineSplitter): Pro
   const split = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
     for await (const chunk of chunks) splitter.add(chunk);
   };
+  const compressed = compressedFileOf(file);
+  if (compressed !== undefined) {
+    for (const lines of contentOf(compressed)) {
+      splitter.add(lines);
+      await setImmediate();
+    }
+    return;
+  }
   if (!isGzip(file)) {
     refuseCompressed(file);
     return split(createReadStream(file, { highWaterMark: CHUNK_BYTES }));

@@ -19,6 +19,7 @@ export const VERSION_OF = {
   administrators: 13,
   appliedWrites: 13,
   changeLog: 13,
+  compressedAudit: 13,
   folderReports: 13,
   ownAliases: 13,
   pathPatterns: 13,

@@ -168,4 +168,30 @@ const deletedEarly: Drill = {
   },
 };
 
-export const DISK_DRILLS: readonly Drill[] = [low, full, failingDevice, dropped, deletedEarly, sharedDisk, unrecorded];
+const historyShort: Drill = {
+  name: "audit records reach their size limit",
+  kinds: ["audit_history_short"],
+  // A site of its own, because the remedy changes the limit.
+  plan: { ...ONE_NODE },
+  async run(site, onCall) {
+    await record(site, 8 * MIB);
+    const remedy = await onCall.paged("audit_history_short");
+    assert.match(remedy.finding, /cover 0 of 30 days/);
+    remedy.says("Raise retention_size");
+    site.configure(0, {}, { audit_stream: { retention_size: 256 * MIB } });
+    await site.cluster.kill(0, "SIGTERM");
+    await site.cluster.startNode(0);
+    await remedy.cleared();
+  },
+};
+
+export const DISK_DRILLS: readonly Drill[] = [
+  low,
+  full,
+  failingDevice,
+  dropped,
+  deletedEarly,
+  historyShort,
+  sharedDisk,
+  unrecorded,
+];

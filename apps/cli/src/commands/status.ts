@@ -60,6 +60,8 @@ export const status: Command = defineApiCommand({
     if (members.length > 1) rows.push(["Members", unsealSummary(members)]);
     const migrations = await migrationsOf(api, connection, seal);
     if (migrations !== undefined) rows.push(["Migrations", migrationsText(migrations)]);
+    const audit = await auditRecordsOf(api, connection, seal);
+    if (audit !== undefined) rows.push(["Audit Records", `${display(audit.days)} days, since ${display(audit.since)}`]);
     const backups = await backupsOf(api, connection, seal);
     rows.push(...backupRows(backups));
     const isWanted = flags.field === undefined || flags.field.startsWith("conditions");
@@ -75,6 +77,7 @@ export const status: Command = defineApiCommand({
       ...leader,
       ...(members.length > 1 ? { members } : {}),
       ...(migrations && { migrations }),
+      ...(audit && { audit_records: audit }),
       ...backups,
       ...listed,
     };
@@ -132,6 +135,18 @@ async function migrationsOf(
   const response = await api.send({ method: "GET", path: "sys/migrations" }).catch(() => undefined);
   const { pending = 0, waiting = 0 } = (response?.json?.data ?? {}) as Partial<Migrations>;
   return pending + waiting > 0 ? { pending, waiting } : undefined;
+}
+
+/** Returns the period that the node's audit records cover, or undefined if the token may not ask. */
+async function auditRecordsOf(
+  api: ServerApi,
+  { token }: Connection,
+  seal: Readonly<Record<string, unknown>>,
+): Promise<Readonly<Record<"since" | "days", unknown>> | undefined> {
+  if (token === undefined || seal["sealed"] === true || seal["strongroom_version"] === undefined) return undefined;
+  const response = await api.send({ method: "GET", path: "sys/audit-status" }).catch(() => undefined);
+  const { records_since: since, records_days: days } = response?.json?.data ?? {};
+  return since === undefined ? undefined : { since, days };
 }
 
 function restoreRows(seal: Readonly<Record<string, unknown>>): string[][] {

@@ -1,11 +1,13 @@
-/** A thread that indexes this node's complete audit segments, and then ends. */
+/** A thread that indexes or compresses this node's complete audit segments, and then ends. */
 import { workerData } from "node:worker_threads";
-import { indexSegments, NodeAuditDisk } from "@strongroom/audit/search";
+import { compressSegments, indexSegments, NodeAuditDisk } from "@strongroom/audit/search";
 import type { IndexJob } from "../wiring/audit-indexes.ts";
 
-const { directory, minFreeBytes, key } = workerData as IndexJob;
+const { directory, minFreeBytes, key, toCompress } = workerData as IndexJob;
 try {
-  indexSegments(new NodeAuditDisk(directory, minFreeBytes), key);
+  const disk = new NodeAuditDisk(directory, minFreeBytes);
+  if (toCompress === undefined) indexSegments(disk, key);
+  else compressSegments(disk, toCompress, key);
 } finally {
   key.fill(0);
 }

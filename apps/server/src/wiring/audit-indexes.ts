@@ -1,19 +1,30 @@
-/** Keeps the indexes of this node's audit segments. Their thread runs only while there is something to index. */
+/** Indexes and compresses this node's audit segments. Their thread runs only while there is something to do. */
 import { once } from "node:events";
 import type { Worker } from "node:worker_threads";
 import { type AuditDisk, IndexKeeper, indexKey, type SaltSource } from "@strongroom/audit";
 import { startOwnThread } from "@strongroom/os/release";
-import type { Logger, Timers } from "@strongroom/runtime";
+import type { Clock, Logger, Timers } from "@strongroom/runtime";
+import {
+  CLUSTER_VERSION_KEY,
+  decodeClusterVersion,
+  localRow,
+  type ReplicatedStore,
+  VERSION_OF,
+} from "@strongroom/storage";
 
 export interface IndexJob {
   readonly directory: string;
   readonly minFreeBytes: number;
   readonly key: Uint8Array;
+  /** Undefined for a job that indexes. */
+  readonly toCompress: readonly string[] | undefined;
 }
 
 export interface AuditIndexesParts {
   readonly disk: AuditDisk & { readonly directory: string };
   readonly barrier: SaltSource;
+  readonly store: Pick<ReplicatedStore, "localSnapshot">;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -29,7 +40,12 @@ export class AuditIndexes {
 
   constructor(parts: AuditIndexesParts) {
     this.#parts = parts;
-    this.#keeper = new IndexKeeper({ ...parts, keys: parts.barrier, index: () => this.#index() });
+    this.#keeper = new IndexKeeper({
+      ...parts,
+      keys: parts.barrier,
+      index: () => this.#run(undefined),
+      compress: (names) => this.#compress(names),
+    });
   }
 
   /** Idempotent. */
@@ -39,11 +55,24 @@ export class AuditIndexes {
     void this.#thread?.terminate();
   }
 
-  async #index(): Promise<void> {
+  /** Until all members are upgraded, a node may return to the previous release, which reads only plain segments. */
+  async #compress(names: readonly string[]): Promise<boolean> {
+    const version = decodeClusterVersion(localRow(this.#parts.store, CLUSTER_VERSION_KEY)?.value);
+    if (version < VERSION_OF.compressedAudit) return false;
+    await this.#run(names);
+    return true;
+  }
+
+  async #run(toCompress: IndexJob["toCompress"]): Promise<void> {
     if (this.#isClosed) return;
     const { disk, barrier } = this.#parts;
     const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
-    const job: IndexJob = { directory: disk.directory, minFreeBytes: disk.level().lowBytes, key: indexKey(barrier) };
+    const job: IndexJob = {
+      directory: disk.directory,
+      minFreeBytes: disk.level().lowBytes,
+      key: indexKey(barrier),
+      toCompress,
+    };
     try {
       this.#thread = startOwnThread(new URL(`../threads/audit-index-thread.${extension}`, import.meta.url), {
         name: "audit index",

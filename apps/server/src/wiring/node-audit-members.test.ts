@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Worker } from "node:worker_threads";
@@ -9,6 +9,8 @@ import { Budgets } from "@strongroom/core";
 import { MetricsRegistry, present, SecretBytes, silentLogger } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
+import { raiseClusterVersion, runTransaction, VERSION_OF } from "@strongroom/storage";
+import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { NodeAuditMembers } from "./node-audit-members.ts";
 
@@ -35,6 +37,7 @@ async function twoMembers(timers: Parts["timers"] = nodeTimers) {
     },
   } as unknown as Parts["cluster"];
   const barrier = { sealed: false, auditKey: () => new SecretBytes(new Uint8Array(32).fill(7)) };
+  const store = new MemoryStore();
   const disk = new NodeAuditDisk(directory);
   const node = new NodeAuditMembers({
     cluster,
@@ -43,6 +46,7 @@ async function twoMembers(timers: Parts["timers"] = nodeTimers) {
     disk,
     barrier,
     budgets: new Budgets({ clock: nodeClock, timers: nodeTimers, metrics: new MetricsRegistry() }),
+    store,
     clock: nodeClock,
     timers,
     logger: silentLogger,
@@ -52,7 +56,7 @@ async function twoMembers(timers: Parts["timers"] = nodeTimers) {
     rmSync(directory, { recursive: true });
   });
   const [own, old] = await node.list();
-  return { own: present(own, "it is listed"), old: present(old, "it is listed"), node, sent, answer, disk };
+  return { own: present(own, "it is listed"), old: present(old, "it is listed"), node, sent, answer, disk, store };
 }
 
 describe("the audit streams of the members", { timeout: 60_000 }, () => {
@@ -78,16 +82,25 @@ describe("the audit streams of the members", { timeout: 60_000 }, () => {
     expect(await Promise.all(exits)).toHaveLength(2);
   });
 
-  it("get indexes from a thread, which hide no record", async () => {
+  it("are indexed by a thread, and compressed once the cluster is upgraded, which hides no record", async () => {
     const time = new VirtualTime();
-    const { own, disk } = await twoMembers(time);
+    const { own, disk, store } = await twoMembers(time);
     const [first, second] = ["000001-aaaaaaaa.000001.jsonl", "000001-aaaaaaaa.000002.jsonl"];
     const record = { time: "2030-01-01T00:00:00.000Z", type: "response", request: { id: "r", path: "s/db" }, seq: 1 };
     writeFileSync(join(disk.directory, first), `${JSON.stringify({ ...record, error: "x".repeat(300_000) })}\n`);
     writeFileSync(join(disk.directory, second), "");
+    utimesSync(join(disk.directory, first), 1, 1);
     await vi.waitUntil(() => {
       time.advance(15_000);
       return disk.stat(`${first}.index`)?.bytes;
+    }, 50_000);
+    expect((await own.search({ ...QUERY, path: "s/db" })).requests).toMatchObject([{ request_id: "r" }]);
+    expect(disk.stat(first)?.compressedBytes).toBeUndefined();
+    const write = { mode: "write", deadlineMs: store.clock.monotonicMs() + 50_000 } as const;
+    await runTransaction(store, (tx) => raiseClusterVersion(tx, VERSION_OF.compressedAudit), write);
+    await vi.waitUntil(() => {
+      time.advance(15_000);
+      return disk.stat(first)?.compressedBytes;
     }, 50_000);
     expect((await own.search({ ...QUERY, path: "s/db" })).requests).toMatchObject([{ request_id: "r" }]);
   });

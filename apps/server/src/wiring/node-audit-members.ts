@@ -17,7 +17,7 @@ import {
 import type { ClusterClient } from "@strongroom/cluster";
 import type { AuditMembers, Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
-import { asError, type Clock, fromUtf8, StrongroomError, utf8 } from "@strongroom/runtime";
+import { asError, fromUtf8, StrongroomError, utf8 } from "@strongroom/runtime";
 import { AuditIndexes, type AuditIndexesParts } from "./audit-indexes.ts";
 import { AuditSearchThreads, SEARCH_TIMEOUT_MS } from "./audit-search-threads.ts";
 import { MemberMac } from "./member-mac.ts";
@@ -28,7 +28,6 @@ interface NodeAuditMembersParts extends AuditIndexesParts {
   /** The index of this worker. Worker 0 answers for the node. */
   readonly index: number;
   readonly budgets: Budgets;
-  readonly clock: Clock;
   /** The last time of which only the archive has this node's records, or 0. */
   readonly setBackMs?: () => number;
 }

@@ -1,9 +1,10 @@
-/** Reads and follows audit files. Files are known by their inode, so a rotation neither loses nor repeats a record. */
+/** Reads and follows audit files. A segment is known by its name and any other file by its inode, so neither a compression nor a rotation loses or repeats a record. */
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { basename } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseLink, parseRecord } from "../stream/chain.ts";
-import { segmentsOf } from "../stream/names.ts";
+import { isSegmentFile } from "../stream/names.ts";
+import { compressedFileOf, contentOf } from "../stream/segment-files.ts";
 import { auditFilesOf, MAX_LINE_BYTES, OTHER_COMPRESSION, refuseCompressed } from "../verify-files.ts";
 
 /** The most used members of a record. docs/formats/audit.md defines all. */
@@ -35,8 +36,11 @@ export interface ReadOptions {
   readonly signal?: AbortSignal;
 }
 
+type FileId = string | bigint;
+
 interface OpenFile {
-  readonly handle: FileHandle;
+  /** Or the path of a compressed segment, which is complete; undefined once that is read. */
+  source: FileHandle | string | undefined;
   /** The position after the last whole line that was read. */
   offset: number;
 }
@@ -51,59 +55,87 @@ const CHUNK_BYTES = 256 * 1024;
  */
 export async function* readRecords(path: string, options: ReadOptions = {}): AsyncGenerator<AuditRecord, void> {
   const { follow = false, after = {}, signal } = options;
-  const files = new Map<bigint, OpenFile>();
+  const files = new Map<FileId, OpenFile>();
   try {
     do {
       const listed = await openFiles(path, files);
       // A file that was moved away or deleted is older than the others, and may have unread records.
-      const gone = [...files.keys()].filter((inode) => !listed.includes(inode));
-      for (const file of [...gone, ...listed].flatMap((inode) => files.get(inode) ?? [])) {
+      const gone = [...files.keys()].filter((id) => !listed.includes(id));
+      for (const file of [...gone, ...listed].flatMap((id) => files.get(id) ?? [])) {
         for await (const record of newRecords(file)) {
           if (signal?.aborted) return;
           if (record.seq > (after[record.stream] ?? 0)) yield record;
         }
       }
       // The server writes to a moved file until it has created the next one.
-      for (const inode of listed.length === 0 ? [] : gone) {
-        await files.get(inode)?.handle.close();
-        files.delete(inode);
+      for (const id of listed.length === 0 ? [] : gone) {
+        await close(files.get(id));
+        files.delete(id);
       }
       if (follow) await delay(POLL_MS);
     } while (follow && !signal?.aborted);
   } finally {
-    await Promise.all([...files.values()].map(({ handle }) => handle.close()));
+    await Promise.all([...files.values()].map(close));
   }
 }
 
-/** Adds the new files at `path` to `files`, and returns the inodes of all in the order of their records. */
-async function openFiles(path: string, files: Map<bigint, OpenFile>): Promise<readonly bigint[]> {
-  const found: { readonly inode: bigint; readonly rank: number }[] = [];
+/** Adds the new files at `path` to `files`, and returns the ids of all in the order of their records. */
+async function openFiles(path: string, files: Map<FileId, OpenFile>): Promise<readonly FileId[]> {
+  const found: { readonly id: FileId; readonly rank: number }[] = [];
   try {
     for (const name of auditFilesOf(path).filter((file) => file === path || !OTHER_COMPRESSION.test(file))) {
+      if (isSegmentFile(basename(name)) || compressedFileOf(name) !== undefined) {
+        if (!files.has(name)) files.set(name, { source: await openSegment(name), offset: 0 });
+        found.push({ id: name, rank: 0 });
+        continue;
+      }
       let status = await stat(name, { bigint: true });
       if (!files.has(status.ino)) {
         refuseCompressed(name);
         const handle = await open(name, "r");
         status = await handle.stat({ bigint: true });
         if (files.has(status.ino)) await handle.close();
-        else files.set(status.ino, { handle, offset: 0 });
+        else files.set(status.ino, { source: handle, offset: 0 });
       }
-      found.push({ inode: status.ino, rank: segmentsOf([basename(name)]).length > 0 ? 0 : Number(status.mtimeMs) });
+      found.push({ id: status.ino, rank: Number(status.mtimeMs) });
     }
   } catch (error) {
     // A rotation or the node's retention is under way.
     if ((error as NodeJS.ErrnoException).code === "ENOENT" && files.size > 0) return [];
     throw error;
   }
-  return found.sort((a, b) => a.rank - b.rank).map(({ inode }) => inode);
+  return found.sort((a, b) => a.rank - b.rank).map(({ id }) => id);
+}
+
+/** A plain file that is open stays readable when the node replaces it by its compressed form. */
+async function openSegment(name: string): Promise<FileHandle | string> {
+  const opened = compressedFileOf(name) ?? open(name, "r");
+  if (typeof opened === "string") return opened;
+  return opened.catch((error: unknown) => compressedFileOf(name) ?? Promise.reject(error));
+}
+
+async function close(file: OpenFile | undefined): Promise<void> {
+  if (typeof file?.source === "object") await file.source.close();
 }
 
 async function* newRecords(file: OpenFile): AsyncGenerator<AuditRecord, void> {
-  const { size } = await file.handle.stat();
+  const { source } = file;
+  if (typeof source === "object") return yield* appendedRecords(file, source);
+  file.source = undefined;
+  try {
+    for (const lines of source === undefined ? [] : contentOf(source)) yield* recordsIn(lines);
+  } catch (error) {
+    // The node's retention has deleted it.
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+  }
+}
+
+async function* appendedRecords(file: OpenFile, handle: FileHandle): AsyncGenerator<AuditRecord, void> {
+  const { size } = await handle.stat();
   // logrotate's copytruncate empties the file in place.
   if (size < file.offset) file.offset = 0;
   for (let length = CHUNK_BYTES; file.offset < size; ) {
-    const { buffer, bytesRead } = await file.handle.read(Buffer.allocUnsafe(length), 0, length, file.offset);
+    const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, file.offset);
     const end = buffer.subarray(0, bytesRead).lastIndexOf(0x0a);
     if (end < 0 && bytesRead < length) return;
     if (end < 0) {
@@ -112,9 +144,13 @@ async function* newRecords(file: OpenFile): AsyncGenerator<AuditRecord, void> {
       continue;
     }
     file.offset += end + 1;
-    for (const line of buffer.toString("utf8", 0, end).split("\n")) {
-      const record = parseLink(line) === undefined ? undefined : parseRecord(line);
-      if (record !== undefined) yield record as AuditRecord;
-    }
+    yield* recordsIn(buffer.subarray(0, end + 1));
+  }
+}
+
+function* recordsIn(lines: Buffer): Generator<AuditRecord> {
+  for (const line of lines.toString().split("\n").slice(0, -1)) {
+    const record = parseLink(line) === undefined ? undefined : parseRecord(line);
+    if (record !== undefined) yield record as AuditRecord;
   }
 }

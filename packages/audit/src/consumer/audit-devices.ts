@@ -13,6 +13,7 @@ import type { ControlEvent } from "../stream/control-record.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { DeviceConsumer, type DeviceStatus } from "./device-consumer.ts";
 import { DeviceWatch } from "./device-watch.ts";
+import { HistoryWatch } from "./history-watch.ts";
 import { RecordRoom } from "./record-room.ts";
 import { enforceRetention, type RetentionConsumer, type RetentionOptions } from "./retention.ts";
 import { Rewriter } from "./rewrite.ts";
@@ -62,6 +63,7 @@ export class AuditDevices {
   readonly #running = new Map<string, Running>();
   readonly #metrics: AuditDeviceMetrics;
   readonly #room: RecordRoom;
+  readonly #history: HistoryWatch;
   /** Set once the devices are known. A sealed node cannot read them, and deletes nothing that one may still need. */
   #watch: DeviceWatch | undefined;
   readonly #cancels: Cancel[] = [];
@@ -77,6 +79,7 @@ export class AuditDevices {
     this.#world = { ...options, ...parts, slots: new Slots(FILE_SLOTS) };
     this.#metrics = auditDeviceMetrics(parts.metrics);
     this.#room = new RecordRoom(parts);
+    this.#history = new HistoryWatch(options, parts);
   }
 
   start(): void {
@@ -202,12 +205,20 @@ export class AuditDevices {
     const consumers = [...this.#running.values()].map(({ consumer, config }) => consumer ?? waiting(config));
     const room = (retainedBytes: number) => this.#room.limits(retainedBytes);
     try {
-      const { dropped, earlyBytes } = enforceRetention(this.#options, { disk, clock, consumers, record, keys, room });
+      const { dropped, earlyBytes, cutUntilMs } = enforceRetention(this.#options, {
+        disk,
+        clock,
+        consumers,
+        record,
+        keys,
+        room,
+      });
       for (const { records, devices } of dropped) for (const device of devices) watch.lost(device, records);
       const lost = dropped.reduce((sum, { records }) => sum + records, 0);
       this.#metrics.droppedRecords.add(lost);
       if (lost > 0) logger.error("audit records were deleted before all devices received them", { records: lost });
       this.#room.deleted(earlyBytes);
+      this.#history.passed(cutUntilMs);
     } catch (error) {
       logger.warn("old audit records could not be deleted", { error: asError(error) });
     }

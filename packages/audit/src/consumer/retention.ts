@@ -12,7 +12,7 @@ import { parseLink } from "../stream/chain.ts";
 import type { ControlEvent } from "../stream/control-record.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
-import { markOwner, ownerMarkers, streamOwners } from "../stream/owners.ts";
+import { markOwner, ownerMarkers, REFUSED_OWNER, streamOwners } from "../stream/owners.ts";
 import { segmentTail } from "../stream/tail.ts";
 import type { DeviceStatus } from "./device-consumer.ts";
 
@@ -33,6 +33,8 @@ export interface RetentionResult {
   readonly dropped: readonly { readonly records: number; readonly devices: readonly string[] }[];
   /** The bytes that were deleted only because the disk had no room. */
   readonly earlyBytes: number;
+  /** The last write of the newest segment that `maxBytes` has taken, other than one of refusals; 0 for none. */
+  readonly cutUntilMs: number;
 }
 
 /** A device as far as retention is concerned. */
@@ -45,6 +47,8 @@ export interface RetentionConsumer {
 
 interface Candidate extends SegmentName {
   readonly bytes: number;
+  /** The size on the disk, which the limits count. */
+  readonly storedBytes: number;
   readonly changedMs: number;
   /** True if it is the newest segment of its stream. */
   readonly isLast: boolean;
@@ -83,11 +87,13 @@ export function enforceRetention(
     consumers.filter((consumer) => !consumer.hasConsumed(segment, segment.bytes, segment.changedMs));
   const room = parts.room?.(bytesOf(holdings));
   const dropped: RetentionResult["dropped"][number][] = [];
+  const removedMs: number[] = [];
   const remove = (holding: Holding, segment: Candidate): void => {
     const lagging = laggingAt(segment);
     if (lagging.length > 0) dropped.push(...recordDropped(parts, segment, lagging));
     removeSegment(disk, segment, { keys: parts.keys, owner: holding.owner, aside: room === undefined });
-    holding.bytes -= segment.bytes;
+    holding.bytes -= segment.storedBytes;
+    if (holding.owner !== REFUSED_OWNER) removedMs.push(segment.changedMs);
     holding.complete = holding.complete.filter((other) => other !== segment);
   };
   for (const holding of holdings) {
@@ -100,14 +106,16 @@ export function enforceRetention(
     const next = (): Holding | undefined => aboveShare(holdings, maxBytes, mayGo);
     for (let over = next(); over?.complete[0]; over = next()) remove(over, over.complete[0]);
   };
+  const aged = removedMs.length;
   shrinkTo(options.maxBytes);
+  const cutUntilMs = Math.max(0, ...removedMs.slice(aged));
   const retainedBytes = bytesOf(holdings);
   if (room !== undefined) {
     if (consumers.length > 0) shrinkTo(room.deliveredBytes, (segment) => laggingAt(segment).length === 0);
     shrinkTo(room.maxBytes);
   }
   removeSpentMarkers(disk, names, clock);
-  return { dropped, earlyBytes: retainedBytes - bytesOf(holdings) };
+  return { dropped, cutUntilMs, earlyBytes: retainedBytes - bytesOf(holdings) };
 }
 
 function bytesOf(holdings: readonly Holding[]): number {
@@ -118,11 +126,19 @@ function holdingsOf(disk: AuditDisk, names: readonly string[]): readonly Holding
   const owners = streamOwners(names);
   const segments = segmentsOf(names).flatMap((segment, index, all): Candidate[] => {
     const stat = disk.stat(segment.name);
-    return stat === undefined ? [] : [{ ...segment, ...stat, isLast: all[index + 1]?.stream !== segment.stream }];
+    if (stat === undefined) return [];
+    return [
+      {
+        ...segment,
+        ...stat,
+        storedBytes: stat.compressedBytes ?? stat.bytes,
+        isLast: all[index + 1]?.stream !== segment.stream,
+      },
+    ];
   });
   return [...Map.groupBy(segments, ({ stream }) => owners.get(stream))].map(([owner, own]) => ({
     owner,
-    bytes: own.reduce((sum, { bytes }) => sum + bytes, 0),
+    bytes: own.reduce((sum, { storedBytes }) => sum + storedBytes, 0),
     complete: own
       .filter(({ name, isLast }) => !isLast || segmentTail(disk, name).head?.ended === true)
       .sort((a, b) => a.changedMs - b.changedMs),

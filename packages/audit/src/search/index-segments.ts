@@ -1,15 +1,17 @@
 /** Keeps the indexes of an audit directory in step with its segments. */
 import { spareBytes } from "@strongroom/storage";
-import type { AuditDisk } from "../stream/disk.ts";
+import { BLOCK_BYTES } from "../stream/compressed-segment.ts";
+import type { AuditDisk, FileStat } from "../stream/disk.ts";
 import { segmentsOf } from "../stream/names.ts";
 import { segmentTail } from "../stream/tail.ts";
-import { BLOCK_BYTES, INDEX_SUFFIX, readIndex, writeIndex } from "./segment-index.ts";
+import { INDEX_SUFFIX, readIndex, writeIndex } from "./segment-index.ts";
 
 /** Returns the complete segments that have more than one block. */
-export function indexableSegments(disk: AuditDisk): readonly string[] {
+export function indexableSegments(disk: AuditDisk, selects = (_stat: FileStat): boolean => true): readonly string[] {
   return segmentsOf(disk.list())
     .filter(({ name, stream }, i, all) => {
-      if ((disk.stat(name)?.bytes ?? 0) <= BLOCK_BYTES) return false;
+      const stat = disk.stat(name);
+      if (stat === undefined || stat.bytes <= BLOCK_BYTES || !selects(stat)) return false;
       return all[i + 1]?.stream === stream || segmentTail(disk, name).head?.ended === true;
     })
     .map(({ name }) => name);

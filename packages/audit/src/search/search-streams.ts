@@ -1,12 +1,14 @@
 /** Searches the audit directory of a node. It blocks its thread, so a server gives it one of its own. */
 import { LINE_FEED } from "@strongroom/runtime";
+import { BLOCK_BYTES, showsDamage } from "../stream/compressed-segment.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { bufferOf, TIME_END, timeMsOf, wholeLines } from "../stream/lines.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
+import { REFUSED_OWNER } from "../stream/owners.ts";
 import { Collector } from "./collector.ts";
 import { type ExpiredRecords, Expiry, expiryGaps, type Segment } from "./expiry.ts";
-import { BLOCK_BYTES, type IndexedBlock, readIndex } from "./segment-index.ts";
-import type { SearchPage, SearchQuery } from "./types.ts";
+import { type IndexedBlock, readIndex } from "./segment-index.ts";
+import type { SearchGap, SearchPage, SearchQuery } from "./types.ts";
 
 /** The times in a stream only rise, unless the node's clock is set back. Steps up to this size hide no record. */
 export const CLOCK_STEP_MS = 5_000;
@@ -37,24 +39,39 @@ export function searchStreams(disk: AuditDisk, query: SearchQuery, options: Sear
   const files = disk.list();
   const streams = streamsOf(disk, files);
   const expiry = new Expiry(disk, files, streams);
+  const gaps: SearchGap[] = [];
   for (const segments of streams) {
     for (const [i, segment] of segments.entries()) {
       if (isPast(collector, segment.firstMs)) break;
       const lastMs = segments[i + 1]?.firstMs ?? lastTimeMs(disk, segment);
       if (lastMs + CLOCK_STEP_MS < sinceMs) continue;
       const blocks = (indexKey && readIndex(disk, segment.name, indexKey)) ?? [];
-      if (!readSegment(disk, { name: segment.name, blocks }, collector, offsets)) expiry.add(segment.stream, lastMs);
+      const outcome = readSegment(disk, { name: segment.name, blocks }, collector, offsets);
+      if (outcome === "deleted") expiry.add(segment.stream, lastMs);
+      if (outcome === "damaged")
+        gaps.push({ node: "", kind: "missing", message: `a part of ${segment.name} is damaged` });
     }
     collector.settle();
   }
   const page = collector.page();
-  return { ...page, gaps: [...page.gaps, ...expiryGaps(expiry.records(), sinceMs, query.tenant)] };
+  return { ...page, gaps: [...page.gaps, ...gaps, ...expiryGaps(expiry.records(), sinceMs, query.tenant)] };
 }
 
 /** Returns what retention has deleted from a directory. */
 export function expiredRecords(disk: AuditDisk): readonly ExpiredRecords[] {
   const files = disk.list();
   return new Expiry(disk, files, streamsOf(disk, files)).records();
+}
+
+/** Returns the time since which a directory has all records but those of refusals, or undefined if it has none. */
+export function coveredSinceMs(disk: AuditDisk): number | undefined {
+  const files = disk.list();
+  const streams = streamsOf(disk, files);
+  const starts = streams.flatMap(([first]) =>
+    first === undefined || Number.isNaN(first.firstMs) ? [] : first.firstMs,
+  );
+  const expired = new Expiry(disk, files, streams).records().filter(({ owner }) => owner !== REFUSED_OWNER);
+  return starts.length === 0 ? undefined : Math.max(Math.min(...starts), ...expired.map(({ untilMs }) => untilMs));
 }
 
 function streamsOf(disk: AuditDisk, files: readonly string[]): readonly (readonly Segment[])[] {
@@ -71,14 +88,15 @@ function described(disk: AuditDisk, names: readonly SegmentName[]): Segment[] {
   });
 }
 
-/** Returns false if retention deleted the segment before all of it was read. */
+/** Retention may delete the segment before all of it is read. */
 function readSegment(
   disk: AuditDisk,
   { name, blocks }: { readonly name: string; readonly blocks: readonly IndexedBlock[] },
   collector: Collector,
   offsets: Map<string, number>,
-): boolean {
-  const size = disk.stat(name)?.bytes ?? 1;
+): "read" | "deleted" | "damaged" {
+  const { bytes: size = 1, compressedBytes } = disk.stat(name) ?? {};
+  let isDamaged = false;
   const known = offsets.get(name) ?? 0;
   const chunk = Buffer.allocUnsafe(BLOCK_BYTES);
   let current = 0;
@@ -90,8 +108,10 @@ function readSegment(
       offsets.set(name, offset);
       continue;
     }
-    const bytes = readIfPresent(disk, name, offset, length, chunk);
-    if (bytes === undefined) return false;
+    // A read beyond the block would decompress the next one too.
+    const bytes = readIfPresent(disk, name, offset, block === undefined ? length : block.end - offset, chunk);
+    if (bytes === undefined) return "deleted";
+    isDamaged ||= compressedBytes !== undefined && showsDamage(bytes);
     if (isPast(collector, timeMsOf(bytes))) break;
     const end = bytes.lastIndexOf(LINE_FEED) + 1;
     if (end === 0 && bytes.length < length) break;
@@ -100,7 +120,9 @@ function readSegment(
     offsets.set(name, offset);
     length = end === 0 ? 2 * length : BLOCK_BYTES;
   }
-  return true;
+  // The next search must find the damage too.
+  if (isDamaged) offsets.delete(name);
+  return isDamaged ? "damaged" : "read";
 }
 
 export function isPast({ until, isWaiting }: Collector, timeMs: number): boolean {

@@ -3,6 +3,8 @@ import { VirtualTime } from "@strongroom/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { closeLine, NO_RECORD } from "../stream/chain.ts";
+import { BLOCK_BYTES } from "../stream/compressed-segment.ts";
+import { TIME_END } from "../stream/lines.ts";
 import { segmentFile } from "../stream/names.ts";
 import { MemoryAuditDisk } from "../testing/memory-disk.ts";
 import { NO_NAMES } from "./client-names.ts";
@@ -10,7 +12,7 @@ import { IndexKeeper } from "./index-keeper.ts";
 import { indexSegments } from "./index-segments.ts";
 import { EVERY_REQUEST } from "./parse-query.ts";
 import { searchStreams } from "./search-streams.ts";
-import { BLOCK_BYTES, INDEX_SUFFIX, readIndex, writeIndex } from "./segment-index.ts";
+import { INDEX_SUFFIX, readIndex, writeIndex } from "./segment-index.ts";
 import type { SearchQuery } from "./types.ts";
 
 const STREAM = "000001-aaaaaaaa";
@@ -125,7 +127,7 @@ describe("a search with indexes", () => {
     const read = vi.spyOn(disk, "read");
     const { requests } = searchStreams(disk, { ...EVERY_REQUEST, ...given }, { indexKey });
     expect(requests).toMatchObject([{ request_id: "r50" }]);
-    const blocks = read.mock.calls.filter(([name, , length]) => name <= SECOND && length === BLOCK_BYTES);
+    const blocks = read.mock.calls.filter(([name, , length]) => name <= SECOND && length > TIME_END);
     expect(blocks.map(([name]) => name)).toEqual([SECOND]);
   });
 
@@ -199,7 +201,15 @@ describe("the indexing of segments", () => {
   it("waits while the node is sealed or flooded, and removes the index of a deleted segment", async () => {
     const [disk, timers, keys] = [largeDisk(), new VirtualTime(), { sealed: true }];
     const index = vi.fn(async () => indexSegments(disk, indexKey));
-    const keeper = new IndexKeeper({ disk, timers, keys, index, logger: silentLogger });
+    const keeper = new IndexKeeper({
+      disk,
+      timers,
+      clock: timers,
+      keys,
+      index,
+      compress: async () => false,
+      logger: silentLogger,
+    });
     const pass = async (intervals: number, meanwhile?: (i: number) => unknown): Promise<void> => {
       for (let i = 0; i < intervals; i++) {
         meanwhile?.(i);

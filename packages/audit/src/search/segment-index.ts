@@ -5,6 +5,7 @@
 import { createHmac, hkdfSync, timingSafeEqual } from "node:crypto";
 import { LINE_FEED, orUndefined } from "@strongroom/runtime";
 import type { SaltSource } from "../salt.ts";
+import { BLOCK_BYTES, blocksIn, showsDamage } from "../stream/compressed-segment.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { bufferOf } from "../stream/lines.ts";
 import { FILTER_BYTES, filterOf } from "./block-filter.ts";
@@ -15,8 +16,6 @@ export interface IndexedBlock {
   readonly filter: Uint8Array;
 }
 
-/** Small enough to stay in the processor's cache between the read and the search. */
-export const BLOCK_BYTES: number = 256 * 1024;
 export const INDEX_SUFFIX = ".index";
 /** Begins the file, so that no reader takes it for records. A change of the terms or of the filter needs a new number. */
 const HEADER = Buffer.from("strongroom audit index 1\n");
@@ -66,7 +65,22 @@ export function blocksOf(file: Buffer): readonly IndexedBlock[] | undefined {
 export function writeIndex(disk: AuditDisk, segment: string, key: Uint8Array): void {
   // The stamp comes first, so that a change during the read outdates the index.
   const stamp = stampOf(disk, segment);
-  const entries = entriesOf(disk, segment);
+  storeIndex(disk, segment, { key, stamp, entries: entriesOf(disk, segment) });
+}
+
+/** Runs `rewrite`, which stores the same lines in another file, and keeps a valid index valid. Throws the disk's error. */
+export function keepingIndex(disk: AuditDisk, segment: string, key: Uint8Array, rewrite: () => void): void {
+  const file = readIndexFile(disk, segment, key);
+  rewrite();
+  if (file === undefined || blocksOf(file) === undefined) return;
+  storeIndex(disk, segment, { key, stamp: stampOf(disk, segment), entries: file.subarray(ENTRIES_START) });
+}
+
+function storeIndex(
+  disk: AuditDisk,
+  segment: string,
+  { key, stamp, entries }: { readonly key: Uint8Array; readonly stamp: string; readonly entries: Uint8Array },
+): void {
   disk.remove(segment + INDEX_SUFFIX);
   const file = disk.create(segment + INDEX_SUFFIX);
   try {
@@ -79,17 +93,16 @@ export function writeIndex(disk: AuditDisk, segment: string, key: Uint8Array): v
 function entriesOf(disk: AuditDisk, segment: string): Buffer {
   const parts: Uint8Array[] = [];
   const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
-  for (let [offset, length] = [0, BLOCK_BYTES]; ; ) {
-    const bytes = bufferOf(disk.read(segment, offset, length, buffer));
-    const lines = bytes.subarray(0, bytes.lastIndexOf(LINE_FEED) + 1);
-    if (lines.length === 0 && bytes.length < length) return Buffer.concat(parts);
-    length = lines.length === 0 ? 2 * length : BLOCK_BYTES;
-    if (lines.length === 0) continue;
+  let offset = 0;
+  for (const lines of blocksIn((position, length) => bufferOf(disk.read(segment, position, length, buffer)))) {
+    // A search must come across damage, so no filter covers it.
+    if (lines.at(-1) !== LINE_FEED || showsDamage(lines)) break;
     offset += lines.length;
     const end = Buffer.alloc(END_BYTES);
     end.writeUIntBE(offset, 0, END_BYTES);
     parts.push(end, filterOf(lines));
   }
+  return Buffer.concat(parts);
 }
 
 function stampOf(disk: AuditDisk, segment: string): string {

@@ -86,11 +86,13 @@ async function durableEnd(
   if (last?.ended !== true) return undefined;
   const { seq } = last.link;
   const first = firstSeq(disk, segments[0]?.name ?? "") ?? seq;
-  const file = disk.open(segments.at(-1)?.name ?? "");
+  const name = segments.at(-1)?.name ?? "";
+  // A compressed segment is durable already.
+  const file = disk.stat(name)?.compressedBytes === undefined ? disk.open(name) : undefined;
   try {
-    await file.sync();
+    await file?.sync();
   } finally {
-    file.close();
+    file?.close();
   }
   return { stream, end: { seq, hash: last.hash, recovered: last.recovered, firstSeq: first } };
 }

@@ -16,7 +16,10 @@ export interface AuditFile {
 }
 
 export interface FileStat {
+  /** The size of the content. */
   readonly bytes: number;
+  /** The size on the disk, for a segment that is compressed. */
+  readonly compressedBytes?: number;
   /** The time of the last write. A program can set it. */
   readonly changedMs: number;
   /** The time of the last change of any kind, which only the system sets. */
@@ -24,7 +27,7 @@ export interface FileStat {
 }
 
 export interface AuditDisk {
-  /** File names in no particular order. */
+  /** File names in no particular order. A compressed segment has its plain name, in all methods. */
   list(): readonly string[];
   /** The same off the caller's thread: listing a directory whose files are being renamed may take long. */
   listAside(): Promise<readonly string[]>;
@@ -38,7 +41,7 @@ export interface AuditDisk {
   stat(name: string): FileStat | undefined;
   /** Measures the free space. Throws the disk's error. */
   level(): DiskLevel;
-  /** Reads at most `length` bytes from `position`, fewer at the file's end. The result may be a view of `buffer`. */
+  /** Reads at most `length` bytes from `position`, fewer at the file's end. The result may be a view of `buffer`, and must not be changed. */
   read(name: string, position: number, length: number, buffer?: Buffer): Uint8Array;
   /** Calls `onChange` once, at the next write of any thread. Returns undefined if the caller has to poll instead. */
   onNextChange(onChange: () => void): Cancel | undefined;

@@ -21,6 +21,10 @@ export function segmentFile(stream: string, segment: number): string {
   return `${stream}.${String(segment).padStart(6, "0")}.jsonl`;
 }
 
+export function isSegmentFile(name: string): boolean {
+  return FORM.test(name);
+}
+
 /** Undefined for other files. */
 function parseSegmentFile(name: string): SegmentName | undefined {
   const match = FORM.exec(name);

@@ -5,21 +5,29 @@ import {
   constants,
   fdatasync,
   fdatasyncSync,
-  fstatSync,
   ftruncateSync,
   openSync,
-  readdirSync,
-  readSync,
   statSync,
   unlinkSync,
   writeSync,
 } from "node:fs";
-import { readdir, rename, writeFile } from "node:fs/promises";
+import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { type Cancel, StrongroomError } from "@strongroom/runtime";
 import { type DiskLevel, diskLevel, makePrivateDirectory, onNextChange, syncPath } from "@strongroom/storage";
+import { COMPRESSED_SUFFIX } from "./compressed-segment.ts";
 import type { AuditDisk, AuditFile, FileStat } from "./disk.ts";
+import {
+  CompressedReader,
+  compressedFileOf,
+  compressFile,
+  expandFile,
+  namesIn,
+  namesInAside,
+  readAt,
+  withFile,
+} from "./segment-files.ts";
 
 /** The file system accepted fewer bytes than given: it is full. */
 class ShortWriteError extends StrongroomError {
@@ -27,10 +35,14 @@ class ShortWriteError extends StrongroomError {
 }
 
 const APPEND = constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW;
+const SIZES_KEPT = 16_384;
 
 export class NodeAuditDisk implements AuditDisk {
   readonly directory: string;
   readonly #minFreeBytes: number;
+  readonly #reader = new CompressedReader();
+  /** The sizes of compressed segments' contents, by name and ctime. Each pass of the retention asks for all. */
+  readonly #sizes = new Map<string, number>();
   /** Removed files are closed one at a time, so that they leave the thread pool to the writes. */
   #freeing: Promise<unknown> = Promise.resolve();
 
@@ -42,11 +54,11 @@ export class NodeAuditDisk implements AuditDisk {
   }
 
   list(): readonly string[] {
-    return readdirSync(this.directory);
+    return namesIn(this.directory);
   }
 
   listAside(): Promise<readonly string[]> {
-    return readdir(this.directory);
+    return namesInAside(this.directory);
   }
 
   create(name: string): AuditFile {
@@ -58,12 +70,16 @@ export class NodeAuditDisk implements AuditDisk {
   }
 
   open(name: string): AuditFile {
-    return fileOf(openSync(join(this.directory, name), APPEND));
+    const path = join(this.directory, name);
+    if (compressedFileOf(path) !== undefined) expandFile(path, this.#reader);
+    return fileOf(openSync(path, APPEND));
   }
 
   stat(name: string): FileStat | undefined {
     const stat = statSync(join(this.directory, name), { throwIfNoEntry: false });
-    return stat === undefined ? undefined : { bytes: stat.size, changedMs: stat.mtimeMs, inodeChangedMs: stat.ctimeMs };
+    return stat === undefined
+      ? this.#statCompressed(name)
+      : { bytes: stat.size, changedMs: stat.mtimeMs, inodeChangedMs: stat.ctimeMs };
   }
 
   level(): DiskLevel {
@@ -71,21 +87,18 @@ export class NodeAuditDisk implements AuditDisk {
   }
 
   read(name: string, position: number, length: number, into?: Buffer): Uint8Array {
-    const fd = openSync(join(this.directory, name), constants.O_RDONLY | constants.O_NOFOLLOW);
+    const path = join(this.directory, name);
     try {
-      const wanted = Math.max(0, Math.min(length, fstatSync(fd).size - position));
-      const buffer =
-        into !== undefined && wanted <= into.length ? into.subarray(0, wanted) : Buffer.allocUnsafe(wanted);
-      let filled = 0;
-      while (filled < buffer.length) {
-        const count = readSync(fd, buffer, filled, buffer.length - filled, position + filled);
-        if (count === 0) break;
-        filled += count;
-      }
-      return buffer.subarray(0, filled);
-    } finally {
-      closeSync(fd);
+      return withFile(path, (fd) => readAt(fd, position, length, into));
+    } catch (error) {
+      if (!isMissing(error)) throw error;
+      return this.#reader.read(path + COMPRESSED_SUFFIX, position, length, into);
     }
+  }
+
+  /** Works like `compressFile`. */
+  compress(name: string): void {
+    compressFile(join(this.directory, name));
   }
 
   onNextChange(onChange: () => void): Cancel | undefined {
@@ -93,16 +106,21 @@ export class NodeAuditDisk implements AuditDisk {
   }
 
   remove(name: string, options?: { readonly aside?: boolean }): void {
-    const path = join(this.directory, name);
+    // The plain form goes first, because a compression that is under way checks that it still exists.
+    for (const each of [name, name + COMPRESSED_SUFFIX])
+      this.#removeFile(join(this.directory, each), options?.aside === true);
+  }
+
+  #removeFile(path: string, isAside: boolean): void {
     try {
-      if (options?.aside === true) this.#freeAside(openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW));
+      if (isAside) this.#freeAside(openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW));
     } catch {
       // Without a descriptor, the removal itself frees the space.
     }
     try {
       unlinkSync(path);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      if (!isMissing(error)) throw error;
     }
   }
 
@@ -113,10 +131,30 @@ export class NodeAuditDisk implements AuditDisk {
     await rename(`${path}.new`, path);
   }
 
+  #statCompressed(name: string): FileStat | undefined {
+    const file = join(this.directory, name + COMPRESSED_SUFFIX);
+    try {
+      const stat = statSync(file, { throwIfNoEntry: false });
+      if (stat === undefined) return undefined;
+      if (this.#sizes.size >= SIZES_KEPT) this.#sizes.clear();
+      const bytes = this.#sizes.getOrInsertComputed(`${name} ${stat.size} ${stat.ctimeMs}`, () =>
+        this.#reader.size(file),
+      );
+      return { bytes, compressedBytes: stat.size, changedMs: stat.mtimeMs, inodeChangedMs: stat.ctimeMs };
+    } catch (error) {
+      if (isMissing(error)) return undefined;
+      throw error;
+    }
+  }
+
   /** The system frees a removed file when its last descriptor is closed. */
   #freeAside(fd: number): void {
     this.#freeing = this.#freeing.then(() => new Promise((done) => close(fd, done)));
   }
+}
+
+function isMissing(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === "ENOENT";
 }
 
 function fileOf(fd: number): AuditFile {

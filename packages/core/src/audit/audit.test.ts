@@ -331,6 +331,8 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(bodyOf(await failing.call("read", "sys/health"))).toMatchObject({ audit_devices_failing: 1 });
       expect(bodyOf(await failing.call("read", "sys/audit-status"))).toEqual({
         devices: { "s/": { type: "socket", error: "gone", lag_bytes: 7, delivered: 3 } },
+        records_since: expect.stringMatching(/^\d{4}-.*Z$/) as unknown,
+        records_days: 0,
       });
     });
 
