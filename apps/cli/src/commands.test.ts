@@ -64,6 +64,16 @@ describe("status", () => {
     expect(await shown({ pending: 0, waiting: 0 })).not.toContain("Migrations");
   });
 
+  it("shows how many days the audit records cover", async () => {
+    harness.routes = {
+      "GET /v1/sys/seal-status": [200, { ...OPEN, strongroom_version: "0.8.0" }],
+      "GET /v1/sys/leader": [200, LEADER],
+      "GET /v1/sys/audit-status": [200, { data: { records_since: "2030-01-01T00:00:00.000Z", records_days: 2.5 } }],
+    };
+    const { out } = await harness.run(["status"], { environment: { VAULT_TOKEN: "t" } });
+    expect(out).toMatch(/^Audit Records +2\.5 days, since 2030-01-01T00:00:00\.000Z$/m);
+  });
+
   it("shows why a node cannot unseal itself, and no such row otherwise", async () => {
     const shown = async (seal: object) => {
       harness.routes = { "GET /v1/sys/seal-status": [200, seal], "GET /v1/sys/leader": [200, LEADER] };

@@ -58,9 +58,12 @@ export const status: Command = defineApiCommand({
     }
     const members = seal["sealed"] === true ? [] : await membersOf(api, connection);
     if (members.length > 1) rows.push(["Members", unsealSummary(members)]);
-    const migrations = await migrationsOf(api, connection, seal);
+    // Without a leader each waits for its timeout, so they are asked together.
+    const [migrations, audit] = await Promise.all([
+      migrationsOf(api, connection, seal),
+      auditRecordsOf(api, connection, seal),
+    ]);
     if (migrations !== undefined) rows.push(["Migrations", migrationsText(migrations)]);
-    const audit = await auditRecordsOf(api, connection, seal);
     if (audit !== undefined) rows.push(["Audit Records", `${display(audit.days)} days, since ${display(audit.since)}`]);
     const backups = await backupsOf(api, connection, seal);
     rows.push(...backupRows(backups));

@@ -127,7 +127,7 @@ describe("a search with indexes", () => {
     const read = vi.spyOn(disk, "read");
     const { requests } = searchStreams(disk, { ...EVERY_REQUEST, ...given }, { indexKey });
     expect(requests).toMatchObject([{ request_id: "r50" }]);
-    const blocks = read.mock.calls.filter(([name, , length]) => name <= SECOND && length > TIME_END);
+    const blocks = read.mock.calls.filter(([name, , length]) => [FIRST, SECOND].includes(name) && length > TIME_END);
     expect(blocks.map(([name]) => name)).toEqual([SECOND]);
   });
 
