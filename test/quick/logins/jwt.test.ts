@@ -1,4 +1,5 @@
 import { generateKeyPairSync, sign } from "node:crypto";
+import { syncBuiltinESMExports } from "node:module";
 import { bodyOf, storedWithout } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -231,8 +232,12 @@ describe.each(["batch", "service"])("a login for a %s token", (type) => {
   it("verifies its signature once although something else was written meanwhile", async () => {
     mount.world.store.lagBehind();
     await mount.world.call("update", "sys/policies/acl/other", { body: { policy: 'path "a" { policy = "read" }' } });
-    const verify = vi.spyOn(crypto.subtle, "verify");
-    onTestFinished(() => verify.mockRestore());
+    const verify = vi.spyOn(process.getBuiltinModule("node:crypto"), "verify");
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      verify.mockRestore();
+      syncBuiltinESMExports();
+    });
     await login();
     expect(verify).toHaveBeenCalledTimes(1);
   });

@@ -64,7 +64,7 @@ export const status: Command = defineApiCommand({
       auditRecordsOf(api, connection, seal),
     ]);
     if (migrations !== undefined) rows.push(["Migrations", migrationsText(migrations)]);
-    if (audit !== undefined) rows.push(["Audit Records", `${display(audit.days)} days, since ${display(audit.since)}`]);
+    rows.push(...auditRows(audit));
     const backups = await backupsOf(api, connection, seal);
     rows.push(...backupRows(backups));
     const isWanted = flags.field === undefined || flags.field.startsWith("conditions");
@@ -80,7 +80,7 @@ export const status: Command = defineApiCommand({
       ...leader,
       ...(members.length > 1 ? { members } : {}),
       ...(migrations && { migrations }),
-      ...(audit && { audit_records: audit }),
+      ...audit,
       ...backups,
       ...listed,
     };
@@ -140,16 +140,26 @@ async function migrationsOf(
   return pending + waiting > 0 ? { pending, waiting } : undefined;
 }
 
-/** Returns the period that the node's audit records cover, or undefined if the token may not ask. */
+interface AuditPeriod {
+  readonly audit_records?: Readonly<Record<"since" | "days", unknown>>;
+}
+
+/** Returns the period that the node's audit records cover, or nothing if the token may not ask. */
 async function auditRecordsOf(
   api: ServerApi,
   { token }: Connection,
   seal: Readonly<Record<string, unknown>>,
-): Promise<Readonly<Record<"since" | "days", unknown>> | undefined> {
-  if (token === undefined || seal["sealed"] === true || seal["strongroom_version"] === undefined) return undefined;
+): Promise<AuditPeriod> {
+  if (token === undefined || seal["sealed"] === true || seal["strongroom_version"] === undefined) return {};
   const response = await api.send({ method: "GET", path: "sys/audit-status" }).catch(() => undefined);
   const { records_since: since, records_days: days } = response?.json?.data ?? {};
-  return since === undefined ? undefined : { since, days };
+  return since === undefined ? {} : { audit_records: { since, days } };
+}
+
+function auditRows({ audit_records: period }: AuditPeriod): string[][] {
+  return period === undefined
+    ? []
+    : [["Audit Records", `${display(period.days)} days, since ${display(period.since)}`]];
 }
 
 function restoreRows(seal: Readonly<Record<string, unknown>>): string[][] {

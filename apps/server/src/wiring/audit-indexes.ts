@@ -4,13 +4,7 @@ import type { Worker } from "node:worker_threads";
 import { type AuditDisk, IndexKeeper, indexKey, type SaltSource } from "@strongroom/audit";
 import { startOwnThread } from "@strongroom/os/release";
 import type { Clock, Logger, Timers } from "@strongroom/runtime";
-import {
-  CLUSTER_VERSION_KEY,
-  decodeClusterVersion,
-  localRow,
-  type ReplicatedStore,
-  VERSION_OF,
-} from "@strongroom/storage";
+import { clusterVersionOf, type ReplicatedStore, Transaction, VERSION_OF } from "@strongroom/storage";
 
 export interface IndexJob {
   readonly directory: string;
@@ -57,10 +51,14 @@ export class AuditIndexes {
 
   /** Until all members are upgraded, a node may return to the previous release, which reads only plain segments. */
   async #compress(names: readonly string[]): Promise<boolean> {
-    const version = decodeClusterVersion(localRow(this.#parts.store, CLUSTER_VERSION_KEY)?.value);
-    if (version < VERSION_OF.compressedAudit) return false;
+    if (!this.#isUpgraded()) return false;
     await this.#run(names);
     return true;
+  }
+
+  #isUpgraded(): boolean {
+    using snapshot = this.#parts.store.localSnapshot();
+    return clusterVersionOf(new Transaction(snapshot)) >= VERSION_OF.compressedAudit;
   }
 
   async #run(toCompress: IndexJob["toCompress"]): Promise<void> {
