@@ -93,12 +93,16 @@ function decoded(part: string): Uint8Array | undefined {
   return orUndefined(() => Uint8Array.fromBase64(part, { alphabet: "base64url" }));
 }
 
-/** Returns undefined for a header with critical extensions, since none is supported (RFC 7515 §4.1.11). */
 function algorithmOf(head: Uint8Array, allowed: readonly string[]): Algorithm | undefined {
-  const header = objectOf(head);
-  const name = header?.["alg"];
-  const isAllowed = typeof name === "string" && allowed.includes(name) && header?.["crit"] === undefined;
-  return isAllowed ? ALGORITHMS.get(name) : undefined;
+  const header = objectOf(head) ?? {};
+  const { alg } = header;
+  return typeof alg === "string" && allowed.includes(alg) && isUnderstood(header) ? ALGORITHMS.get(alg) : undefined;
+}
+
+/** The only critical extension that is supported is `b64`, which a JWT must not turn off (RFC 7515 §4.1.11, RFC 7797 §7). */
+function isUnderstood({ crit, b64 }: Claims): boolean {
+  if (crit === undefined) return true;
+  return Array.isArray(crit) && crit.length > 0 && crit.every((name) => name === "b64") && b64 === true;
 }
 
 function objectOf(json: Uint8Array): Claims | undefined {
