@@ -92,7 +92,7 @@ describe("a plugin on three nodes", () => {
     expect(livePlugins()).toHaveLength(1);
   }, 120_000);
 
-  it(`loses no acknowledged write, and takes no ticket twice (seed ${SEED})`, async () => {
+  it("loses no acknowledged write, and takes no ticket twice", async () => {
     const random = new SeededRandom(SEED);
     const counts: number[] = [];
     const written: string[] = [];

@@ -15,6 +15,7 @@ import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import { LOGIN_MUTANTS } from "./login-mutants.ts";
 import { MUTANT_VARIABLE, type Mutant } from "./mutant.ts";
 import { ORIGIN_MUTANTS } from "./origin-mutants.ts";
+import { PLUGIN_MOUNT_MUTANTS } from "./plugin-mutants.ts";
 import { PROMISE_MUTANTS } from "./promise-mutants.ts";
 import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...APPROVAL_MUTANTS,
   ...ORIGIN_MUTANTS,
   ...TRASH_MUTANTS,
+  ...PLUGIN_MOUNT_MUTANTS,
   ...BRIDGE_MUTANTS,
   ...MOVED_MUTANTS,
   ...LOGIN_MUTANTS,

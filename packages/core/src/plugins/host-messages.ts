@@ -1,5 +1,5 @@
 /**
- * The messages between a worker and the host of the instances (docs/formats/plugins.md). A sealed member has a valid
+ * The messages between a worker and the host of the instances (docs/formats/plugin-mounts.md). A sealed member has a valid
  * certificate too, so the keyring encrypts them. A question names its term, in which only one node can lead. A reply is
  * bound to the random ID of its question.
  */

@@ -1,5 +1,5 @@
 /** A worker's calls to the instance of a mount, which runs at the leader (ADR 151). A call that may have arrived is not repeated. */
-import type { Barrier } from "@strongroom/barrier";
+import { type Barrier, SealedError } from "@strongroom/barrier";
 import { type PluginAnswer, type PluginCall, type PluginPaths, refused } from "@strongroom/logical";
 import { asError, assert, type Entropy, type RuntimeParts, StrongroomError, sleep } from "@strongroom/runtime";
 import type { ReplicatedStore } from "@strongroom/storage";
@@ -25,7 +25,7 @@ const REPLY_MARGIN_MS = 1_000;
 /** A reply may have a key of the keyring that this node is still applying. */
 const NEW_KEY_TRIES = 20;
 const ELSEWHERE: Reply = { kind: "elsewhere" };
-/** These change nothing, so a new leader may get them again. */
+/** These change nothing, so their outcome is never in doubt, and a new leader may get them again. */
 const REPEATABLE: ReadonlySet<PluginCall["kind"]> = new Set(["exists", "resolve-role", "help"]);
 
 interface PluginCallsParts extends Pick<RuntimeParts, "clock" | "timers"> {
@@ -53,7 +53,8 @@ export class PluginCalls {
   async call(mountUuid: string, call: PluginCall, wait: Wait, access?: PathAccess): Promise<PluginAnswer> {
     const reply = await this.#ask({ kind: "call", mountUuid, call, ...(access && { access }) }, wait);
     assert(reply.kind !== "paths", "only a trial is answered with paths");
-    return reply;
+    const isLost = reply.kind === "error" && reply.reason === "unknown-outcome";
+    return isLost && REPEATABLE.has(call.kind) ? notRunning(reply.message) : reply;
   }
 
   /** Returns the special paths of a mount that is not stored yet. Throws `LogicalError` if its program does not start. */
@@ -65,10 +66,11 @@ export class PluginCalls {
   }
 
   async #ask(question: Question, wait: Wait): Promise<Exclude<Reply, { readonly kind: "elsewhere" }>> {
-    const { clock, timers, store, host, links } = this.#parts;
+    const { barrier, clock, timers, store, host, links } = this.#parts;
     if (links === undefined) return notRunning("this process runs no plugins");
     const endMs = engineDeadlineMs(clock.monotonicMs(), wait);
     for (;;) {
+      if (barrier.sealed) throw new SealedError();
       const asked = { question, term: store.raftTerm(), timeoutMs: Math.max(1, endMs - clock.monotonicMs()) };
       const reply = await (host !== undefined && store.isLeaderNode()
         ? host.answer(asked)
