@@ -1,12 +1,18 @@
 /** A real plugin on three nodes, while the leader and the plugin are killed. */
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { Agent, request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { credentials, Metadata } from "@grpc/grpc-js";
 import type { LocalCluster } from "@strongroom/cli";
+import { GrpcClient, LogicalService, Operation } from "@strongroom/proto";
+import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { CALM_PACE, configure, createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 import { installPlugins, readJournal } from "./programs.ts";
@@ -20,6 +26,7 @@ interface Reply {
   /** 0 if the node has not answered. */
   readonly status: number;
   readonly data?: Readonly<Record<string, string | number>>;
+  readonly errors?: readonly string[];
   readonly lease_id?: string;
   readonly auth?: { readonly client_token: string };
 }
@@ -27,15 +34,27 @@ interface Reply {
 const basePort = portBlock({ nodes: NODES.length });
 const directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
 const journal = join(directory, "journal");
+/** The errors so far, for the message of a failed wait. */
+const errors = new Set<string>();
 let cluster: LocalCluster;
+let agent: Agent;
 
-async function send(node: number, request: string, body?: object, token?: string): Promise<Reply> {
-  const [method, path = ""] = request.split(" ") as ["GET" | "POST", string];
-  const sent = { method, path, ...(body && { body: JSON.stringify(body) }), ...(token !== undefined && { token }) };
-  return cluster.request(node, sent).then(
-    ({ status, json }) => ({ ...json, status }) as Reply,
-    () => ({ status: 0 }),
-  );
+/** Sends a request once, over a kept connection. A client that repeats requests would hide what this test looks for. */
+async function send(node: number, line: string, body?: object, token = cluster.rootToken): Promise<Reply> {
+  const [method, path] = line.split(" ");
+  const options = { method, agent, headers: { "X-Vault-Token": token } };
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(`${cluster.nodes[node]?.apiAddress}/v1/${path}`, options, resolve)
+        .on("error", reject)
+        .end(body && JSON.stringify(body));
+    });
+    const reply = { ...JSON.parse((await text(response)) || "{}"), status: response.statusCode } as Reply;
+    if (reply.errors !== undefined) errors.add(`${reply.status} ${reply.errors.join()}`);
+    return reply;
+  } catch {
+    return { status: 0 };
+  }
 }
 
 const events = (): readonly string[] => readJournal(journal).map(({ event }) => event);
@@ -58,6 +77,7 @@ beforeAll(async () => {
   cluster = await createCluster(options);
   for (const node of NODES) configure(cluster, node, CALM_PACE, { plugin_directory: plugins });
   await cluster.up();
+  agent = new Agent({ keepAlive: true, ca: readFileSync(cluster.caCertificateFile) });
   const program = { command: "test-plugin", sha256 };
   const steps = {
     "sys/plugins/catalog/secret/vendor": { ...program, args: [`-journal=${journal}`] },
@@ -73,6 +93,7 @@ beforeAll(async () => {
 }, 300_000);
 
 afterAll(async () => {
+  agent?.destroy();
   await cluster?.close();
   rmSync(directory, { recursive: true, force: true });
 }, 60_000);
@@ -90,6 +111,20 @@ describe("a plugin on three nodes", () => {
       await expect.poll(events, WAIT).toEqual(expect.arrayContaining(expected));
     }
     expect(livePlugins()).toHaveLength(1);
+  }, 120_000);
+
+  it("answers over gRPC", async () => {
+    const channel = credentials.createSsl(readFileSync(cluster.caCertificateFile));
+    const address = cluster.nodes[1]?.grpcAddress.replace("127.0.0.1", "localhost") ?? "";
+    const client = new GrpcClient(address, channel, { "grpc.enable_http_proxy": 0 });
+    onTestFinished(() => client.close());
+    const metadata = new Metadata();
+    metadata.set("x-vault-token", cluster.rootToken);
+    const asked = { operation: Operation.WRITE, path: "vendor/echo", body: utf8('{"word":"hello"}') };
+    const { body } = await client.unary(LogicalService.method.execute, asked, metadata, {
+      deadline: Date.now() + 60_000,
+    });
+    expect(JSON.parse(fromUtf8(body))).toMatchObject({ data: { data: { word: "hello" } } });
   }, 120_000);
 
   it("loses no acknowledged write, and takes no ticket twice", async () => {
@@ -123,7 +158,8 @@ describe("a plugin on three nodes", () => {
     };
     const progress = async (): Promise<void> => {
       const [wantedCounts, wantedUses] = [counts.length + 5 + random.below(20), uses.size + 2];
-      await expect.poll(() => counts.length >= wantedCounts && uses.size >= wantedUses, WAIT).toBe(true);
+      const hasProgressed = (): boolean => counts.length >= wantedCounts && uses.size >= wantedUses;
+      await vi.waitFor(() => expect(hasProgressed(), [...errors].join("\n")).toBe(true), WAIT);
     };
 
     const clients = Promise.all([repeat(count), repeat(count), repeat(write), repeat(issueAndUse)]);
@@ -147,6 +183,7 @@ describe("a plugin on three nodes", () => {
       await clients;
     }
 
+    console.log("DEBUG", counts.length, written.length, uses.size, [...errors]);
     // A lost increment would give one count twice.
     expect(new Set(counts).size).toBe(counts.length);
     const read = (path: string) => expect.poll(() => send(anyNode(), `GET vendor/${path}`), WAIT);

@@ -197,6 +197,13 @@ describe("the lease of a plugin", () => {
     expect([...plugins.issued]).toEqual([]);
   });
 
+  it("is reported on the stream of its token's leases", async () => {
+    const token = await cluster.token("app", { "vendor/creds/*": "read", "sys/leases/watch": "read" });
+    const leaseId = await lease({ token });
+    const stream = await cluster.stream("sys/leases/watch", { token });
+    expect(await stream.next()).toEqual({ type: "live", lease_id: leaseId });
+  });
+
   it("is not renewed at the plugin for a client that has lost the right", async () => {
     const token = await cluster.token("app", { "vendor/creds/*": "read" });
     const body = { lease_id: await lease({ token }) };
