@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 
 	"github.com/hashicorp/vault/sdk/framework"
 	"github.com/hashicorp/vault/sdk/logical"
@@ -16,7 +17,8 @@ func load[Row any](ctx context.Context, b *backend, key string) (*Row, error) {
 		return nil, err
 	}
 	row := new(Row)
-	return row, entry.DecodeJSON(row)
+	// DecodeJSON would take a count that begins with 4 for LZ4.
+	return row, json.Unmarshal(entry.Value, row)
 }
 
 func (b *backend) store(ctx context.Context, key string, row any) error {
