@@ -175,7 +175,7 @@ describe("a member of an object", () => {
       error: expect.stringMatching(/^batch_input\.signature_context is not supported/),
     });
     expect(
-      await warningsOf(table, "update", "sys/mounts/other", { type: "kv", config: { plugin_version: "v1" } }),
-    ).toEqual(["config.plugin_version has no effect. Engines are built in."]);
+      await warningsOf(table, "update", "sys/mounts/other", { type: "kv", config: { plugin_name: "kv" } }),
+    ).toEqual(["config.plugin_name has no effect. The field type names the plugin."]);
   });
 });

@@ -15,7 +15,7 @@ export function auditMount(entry: MountEntry, version: string): AuditMount {
     point: entry.path,
     type: entry.type,
     accessor: entry.accessor,
-    runningVersion: `v${version}+builtin`,
+    runningVersion: entry.plugin?.running.version ?? `v${version}+builtin`,
     class: isAuthMount(entry) ? "auth" : "secret",
     clearRequestKeys: new Set(entry.auditNonHmacRequestKeys),
     clearResponseKeys: new Set(entry.auditNonHmacResponseKeys),

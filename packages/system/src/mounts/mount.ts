@@ -2,7 +2,7 @@
  * `sys/mounts/:path` and `sys/auth/:path`: enable an engine or auth method, show it, or disable it.
  */
 
-import { findPlugin, namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
+import { findPlugin, isBuiltInVersion, namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
 import {
   type CoreServices,
   defineSystemPath,
@@ -54,7 +54,7 @@ type Services = ReviewServices & Pick<CoreServices, "plugins">;
 
 const CONFIG_MEMBERS = {
   ...CONFIG_FIELDS,
-  plugin_name: noEffect("string", "type names the plugin."),
+  plugin_name: noEffect("string", "The field type names the plugin."),
   plugin_version: PLUGIN_VERSION,
 } as const;
 
@@ -188,8 +188,9 @@ function newMount(
   if (type === "plugin") throw invalid("name the plugin in type, or in plugin_name beside it");
   const config = fields.get("config");
   const isRegistered = findPlugin(namespaceKeys, transaction, category, type) !== undefined;
-  // Clients send the version in `config` for any type, also one that no plugin serves.
-  const version = fields.get("plugin_version") || (isRegistered && config?.get("plugin_version")?.asString()) || "";
+  const configured = config?.get("plugin_version")?.asString() ?? "";
+  // The version in `config` has never made the mounting of a built-in type fail.
+  const version = fields.get("plugin_version") || (isRegistered ? configured : "");
   const importedUuid = fields.get("imported_backend_uuid");
   const plugin = choosePlugin(services, context, { category, name: type, version, importedUuid });
   const options = fields.get("options") ?? new Map<string, string>();
@@ -211,12 +212,16 @@ function newMount(
     externalEntropyAccess: fields.get("external_entropy_access"),
     ...(plugin && { plugin }),
   };
-  const isPassedOver = isRegistered && plugin === undefined && version === "";
-  const warning = `This is the built-in ${type}. For the plugin of that name, register a version and give it as plugin_version.`;
+  const isPassedOver = plugin === undefined && version === "" && (isRegistered || isOfPlugin(configured));
+  const warning = `This is the built-in ${type}. For a plugin of that name, register a version and give it as plugin_version.`;
   return {
     entry: withConfig(plain, objectFields(CONFIG_FIELDS, config).fields),
     warnings: isPassedOver ? [warning] : [],
   };
+}
+
+function isOfPlugin(version: string): boolean {
+  return version !== "" && !isBuiltInVersion(version);
 }
 
 /** Returns undefined without an accessor, and for one that a mount of any namespace has. Throws `LogicalError`. */

@@ -61,7 +61,10 @@ describe("a request to a plugin", () => {
     expect(JSON.stringify(plugins.calls)).not.toContain(cluster.node.rootToken);
     expect(Buffer.concat(plugins.payloads).includes("hunter2")).toBe(false);
     expect(JSON.stringify(cluster.node.auditRecords())).not.toContain("hunter2");
-    expect(cluster.node.auditRecords().at(-1)).toMatchObject({ type: "response", request: { path: "vendor/echo" } });
+    expect(cluster.node.auditRecords().at(-1)).toMatchObject({
+      type: "response",
+      request: { path: "vendor/echo", mount_running_version: "v1.0.0" },
+    });
   });
 
   it("is not made for a question that lacks the keyring's key, or has an earlier term", async () => {
