@@ -164,18 +164,20 @@ describe("a plugin on three nodes", () => {
 
     const clients = Promise.all([repeat(count), repeat(count), repeat(write), repeat(issueAndUse)]);
     try {
-      const faults = ["leader", "plugin", "leader", "plugin", random.below(2) === 0 ? "leader" : "plugin"];
+      const faults = ["leader", "leader", "plugin", "plugin", "plugin"];
+      let killed: number | undefined;
       while (faults.length > 0) {
         await progress();
         if (faults.splice(random.below(faults.length), 1)[0] === "plugin") {
           for (const pid of livePlugins()) process.kill(pid, "SIGKILL");
           continue;
         }
-        const leader = await cluster.leader();
-        await cluster.kill(leader);
-        await progress();
-        await cluster.restart(leader);
-        await cluster.openNode(leader);
+        if (killed !== undefined) {
+          await cluster.restart(killed);
+          await cluster.openNode(killed);
+        }
+        killed = await cluster.leader();
+        await cluster.kill(killed);
       }
       await progress();
     } finally {
@@ -183,10 +185,10 @@ describe("a plugin on three nodes", () => {
       await clients;
     }
 
-    console.log("DEBUG", counts.length, written.length, uses.size, [...errors]);
     // A lost increment would give one count twice.
     expect(new Set(counts).size).toBe(counts.length);
-    const read = (path: string) => expect.poll(() => send(anyNode(), `GET vendor/${path}`), WAIT);
+    const leader = await cluster.leader();
+    const read = (path: string) => expect.poll(() => send(leader, `GET vendor/${path}`), WAIT);
     await read("counter").toSatisfy(({ data }: Reply) => Number(data?.["count"]) >= Math.max(...counts));
     for (const key of written) await read(`data/${key}`).toMatchObject({ data: { value: key } });
     for (const ticket of uses.keys()) await use(ticket);

@@ -55,7 +55,7 @@ export async function grantAnswer(
       await askSecondFactor(services, state, outcome.question);
     }
   } catch (error) {
-    if (lease !== undefined) await revoke(attempt, target, lease);
+    if (lease !== undefined) await revokeUnleased(attempt, target, lease);
     throw error;
   }
 }
@@ -106,8 +106,15 @@ function resultOf(outcome: Outcome): CoreResult {
   throw outcome.kind === "refusal" ? outcome.error : invalidAnswer("an unfinished response");
 }
 
-/** If the plugin cannot revoke the credential now, a lease that has already ended makes the leader go on trying. */
-async function revoke({ services, state }: Attempt, target: EngineTarget, { internal }: LeaseGrant): Promise<void> {
+/**
+ * Revokes a credential that no client will get. If the plugin cannot do that now, a lease that has already ended makes the leader
+ * go on trying. Never rejects.
+ */
+export async function revokeUnleased(
+  { services, state }: Attempt,
+  target: EngineTarget,
+  { internal }: LeaseGrant,
+): Promise<void> {
   const { dependencies, plugins, mounts, tokens } = services;
   const { mount, below: path } = target;
   const nowMs = Math.floor(dependencies.store.logTimeMs());

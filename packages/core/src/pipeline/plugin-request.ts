@@ -21,16 +21,19 @@ import { certificatesOf } from "../plugins/plugin-logins.ts";
 import { checkWritable } from "./authorize.ts";
 import { withholding } from "./handler.ts";
 import type { PluginOutcome, Restart } from "./outcome.ts";
+import { revokeUnleased } from "./plugin-grant.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
 import { logicalRequest } from "./resolve.ts";
 
 /** Sends one of the calls of a request. The client's departure does not end it, since its answer may have to be revoked. */
 export function askPlugin(
-  { services, state }: Attempt,
-  { mount, match }: EngineTarget,
+  attempt: Attempt,
+  target: EngineTarget,
   kind: Extract<PluginCall, { readonly request: PluginRequest }>["kind"],
   asked: LogicalRequest,
 ): Promise<PluginAnswer> {
+  const { services, state } = attempt;
+  const { mount, match } = target;
   const { id, operation, path, remoteAddress, clientCertificates, headers, caller } = asked;
   const request: PluginRequest = {
     id,
@@ -44,7 +47,10 @@ export function askPlugin(
     wrapTtlSeconds: state.request.wrapTtlSeconds,
   };
   const access = accessOfRoute(present(match, "a plugin has all paths").route);
-  return services.plugins.call(mount.uuid, { kind, request }, state.request, access);
+  const onLate = async (answer: PluginAnswer): Promise<void> => {
+    if (answer.kind === "data" && answer.lease !== undefined) await revokeUnleased(attempt, target, answer.lease);
+  };
+  return services.plugins.call(mount.uuid, { kind, request }, state.request, { access, onLate });
 }
 
 /**

@@ -22,6 +22,7 @@ export type Question =
 export interface Asked {
   readonly question: Question;
   readonly term: number;
+  /** The time within which the call must begin. */
   readonly timeoutMs: number;
 }
 

@@ -101,7 +101,7 @@ export class HostedMount {
     });
   }
 
-  /** Never rejects. `access` is what the client of a request has had to prove. */
+  /** Never rejects. The call begins by the deadline, or not at all. `access` is what the client of a request has had to prove. */
   call(call: PluginCall, deadlineMs: number, access?: PathAccess): Promise<PluginAnswer> {
     if (this.#calls.size >= MAX_CALLS && call.kind !== "revoke") {
       return Promise.resolve(refusedCall(429, `the plugin of this mount has ${MAX_CALLS} calls under way; try again`));
@@ -122,10 +122,13 @@ export class HostedMount {
 
   async #call(call: PluginCall, deadlineMs: number, access: PathAccess | undefined): Promise<PluginAnswer> {
     const { clock, timers, store } = this.#parts;
-    const leftMs = (): number => Math.max(1, deadlineMs - clock.monotonicMs());
-    const running = (await within(timers, leftMs(), this.#current())) ?? "the plugin has not started in time";
+    const waitMs = Math.max(1, deadlineMs - clock.monotonicMs());
+    const running = (await within(timers, waitMs, this.#current())) ?? "the plugin has not started in time";
     if (typeof running === "string") return notRunning(running);
     const { instance, rows } = running;
+    // A client's short deadline must not cut the call: that would orphan a credential, and count as a hang.
+    const endMs = clock.monotonicMs() + OUTSIDE_LIMIT_MS;
+    const leftMs = (): number => Math.max(1, endMs - clock.monotonicMs());
     if (!("request" in call)) return instance.call(call, leftMs());
     if (accessTo(instance.specialPaths, call.request.path) !== access) {
       return notRunning("the plugin has just changed who may use this path; try again");

@@ -1,6 +1,6 @@
 /** A worker's calls to the instance of a mount, which runs at the leader (ADR 151). A call that may have arrived is not repeated. */
 import { type Barrier, SealedError } from "@strongroom/barrier";
-import { type PluginAnswer, type PluginCall, type PluginPaths, refused } from "@strongroom/logical";
+import { OUTSIDE_LIMIT_MS, type PluginAnswer, type PluginCall, type PluginPaths, refused } from "@strongroom/logical";
 import { asError, assert, type Entropy, type RuntimeParts, StrongroomError, sleep } from "@strongroom/runtime";
 import type { ReplicatedStore } from "@strongroom/storage";
 import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
@@ -18,6 +18,7 @@ import {
 } from "./host-messages.ts";
 import type { PluginHost } from "./plugin-host.ts";
 import type { PathAccess } from "./special-paths.ts";
+import { within } from "./within.ts";
 
 const RETRY_MS = 50;
 /** The time that a reply has for its way, after the plugin's own has passed. */
@@ -42,6 +43,13 @@ interface Wait {
   readonly deadlineMs: number;
 }
 
+interface CallOptions {
+  /** What the client of a request has had to prove. */
+  readonly access?: PathAccess;
+  /** Gets an answer that arrives after the deadline. It must not reject. */
+  readonly onLate?: ((answer: PluginAnswer) => Promise<void>) | undefined;
+}
+
 export class PluginCalls {
   readonly #parts: PluginCallsParts;
 
@@ -49,12 +57,24 @@ export class PluginCalls {
     this.#parts = parts;
   }
 
-  /** Returns failures as answers. Throws `SealedError` before the call. */
-  async call(mountUuid: string, call: PluginCall, wait: Wait, access?: PathAccess): Promise<PluginAnswer> {
-    const reply = await this.#ask({ kind: "call", mountUuid, call, ...(access && { access }) }, wait);
-    assert(reply.kind !== "paths", "only a trial is answered with paths");
-    const isLost = reply.kind === "error" && reply.reason === "unknown-outcome";
-    return isLost && REPEATABLE.has(call.kind) ? notRunning(reply.message) : reply;
+  /** Returns failures as answers, and returns soon after the deadline. Throws `SealedError` before the call. */
+  async call(
+    mountUuid: string,
+    call: PluginCall,
+    wait: Wait,
+    { access, onLate }: CallOptions = {},
+  ): Promise<PluginAnswer> {
+    const { clock, timers } = this.#parts;
+    const leftMs = engineDeadlineMs(clock.monotonicMs(), wait) - clock.monotonicMs();
+    const asking = this.#ask({ kind: "call", mountUuid, call, ...(access && { access }) }, wait).then((reply) => {
+      assert(reply.kind !== "paths", "only a trial is answered with paths");
+      return reply;
+    });
+    const timely = await within(timers, Math.max(0, leftMs) + REPLY_MARGIN_MS, asking);
+    if (timely === undefined) void asking.then(onLate, () => undefined);
+    const answer = timely ?? answerLost("the plugin has not answered within the request's deadline");
+    const isLost = answer.kind === "error" && answer.reason === "unknown-outcome";
+    return isLost && REPEATABLE.has(call.kind) ? notRunning(answer.message) : answer;
   }
 
   /** Returns the special paths of a mount that is not stored yet. Throws `LogicalError` if its program does not start. */
@@ -87,7 +107,7 @@ export class PluginCalls {
     const payload = sealMessage(barrier, "plugin-question", id, asked);
     if (payload.length > MAX_MESSAGE_BYTES) return refusedCall(413, "a request to a plugin may take 15 MiB");
     try {
-      const sealed = await links.callLeader(payload, asked.timeoutMs + REPLY_MARGIN_MS);
+      const sealed = await links.callLeader(payload, asked.timeoutMs + OUTSIDE_LIMIT_MS + REPLY_MARGIN_MS);
       return sealed.length === 0 ? ELSEWHERE : await this.#open(id, sealed);
     } catch (error) {
       const { question } = asked;

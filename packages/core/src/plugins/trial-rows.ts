@@ -1,5 +1,6 @@
 import { comparePaths } from "@strongroom/barrier";
 import { type PluginRows, refused } from "@strongroom/logical";
+import { copyBytes } from "@strongroom/runtime";
 
 const MAX_BYTES = 16 * 1024 * 1024;
 
@@ -12,7 +13,7 @@ export function trialRows(): PluginRows {
     async put(key, value) {
       writtenBytes += key.length + value.length;
       if (writtenBytes > MAX_BYTES) throw refused("a plugin may write 16 MiB while it is set up");
-      rows.set(key, value.slice());
+      rows.set(key, copyBytes(value));
     },
     delete: async (key) => void rows.delete(key),
     async list(prefix, { after, limit } = {}) {

@@ -228,6 +228,20 @@ describe("the lease of a plugin", () => {
     expect([...plugins.issued]).toEqual([]);
   });
 
+  it("is revoked if the plugin answers after the request's deadline", async () => {
+    const [late, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    afterNextRequest(() => {
+      answered.resolve();
+      return late.promise;
+    });
+    const code = cluster.code("read", "vendor/creds/app");
+    await answered.promise;
+    cluster.time.advance(11_000);
+    expect(await code).toMatch(/^outcome_unknown/);
+    late.resolve();
+    await expect.poll(() => plugins.issued.size).toBe(0);
+  });
+
   it("is revoked later if the plugin cannot do that at once", async () => {
     const leaving = { hasClientLeft: () => true };
     plugins.intercept = async (call, usual) =>
