@@ -17,7 +17,7 @@ export { calculateTtl, SYSTEM_LEASE_TTL_SECONDS, type Ttl, type TtlQuestion } fr
 export { Core } from "./core.ts";
 export type { AuditDevicesView, CoreDependencies } from "./endpoint/dependencies.ts";
 export type { Lease, LeaseStore, NewLease, TokenExpiry } from "./lease/lease-store.ts";
-export { DEFAULT_TTLS, type LockoutDefaults } from "./mounts/mounts.ts";
+export { DEFAULT_TTLS, type LockoutDefaults } from "./mounts/mount-info.ts";
 export type { AuditMembers } from "./node/audit-members.ts";
 export { type AutopilotSettings, currentAutopilotSettings } from "./node/autopilot-settings.ts";
 export type {

@@ -197,7 +197,8 @@ describe("a plugin on three nodes", () => {
   }, 600_000);
 
   it("ends with the seal of its nodes", async () => {
-    for (const node of NODES) await send(node, "POST sys/seal", {});
+    // The answers wait for new workers, which this test does not need.
+    for (const node of NODES) void send(node, "POST sys/seal", {});
     await expect.poll(livePlugins, WAIT).toEqual([]);
   }, 120_000);
 });

@@ -8,7 +8,7 @@ import type { ReplicatedStore } from "@strongroom/storage";
 import type { ConfiguredAuditDevice } from "../audit/configured-devices.ts";
 import type { ScheduleSettings } from "../backup/schedules.ts";
 import type { Budgets } from "../budgets/budgets.ts";
-import type { LockoutDefaults, SystemTtls } from "../mounts/mounts.ts";
+import type { LockoutDefaults, SystemTtls } from "../mounts/mount-info.ts";
 import type { AuditMembers } from "../node/audit-members.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";

@@ -14,7 +14,6 @@ import {
   type MountWith,
   type RequestContext,
   type Revoker,
-  type UserLockout,
 } from "@strongroom/logical";
 import { assert, fromUtf8, present, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, type Row, type Transaction } from "@strongroom/storage";
@@ -31,18 +30,17 @@ import { inNamespace, type Namespace, namespaceOf, ownedBy, ownerId, ROOT_NAMESP
 import { findPlugin } from "../common/plugin-rows.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
-import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
 import { Recordings } from "../feed/recordings.ts";
 import type { JobPlanner } from "../jobs/job-planner.ts";
 import {
   CUBBYHOLE_MOUNT,
   EMPTY_MOUNT_TABLE,
-  isAuthMount,
   type MountEntry,
   type MountedPlugin,
   type MountTableState,
   tokenMountOf,
 } from "./mount-entry.ts";
+import { DEFAULT_TTLS, type LockoutDefaults, mountInfoOf, type SystemTtls } from "./mount-info.ts";
 import { MountLists } from "./mount-lists.ts";
 import { changeBetween, entriesOf, type MountChange } from "./mount-parts.ts";
 import { createMountRows, MountRows } from "./mount-rows.ts";
@@ -76,20 +74,6 @@ export interface SweptMount {
   /** True if its rows stay for the trash. */
   readonly isKept: boolean;
 }
-
-/** The default lockout settings, by the type of an auth mount. */
-export type LockoutDefaults = Readonly<Record<string, UserLockout>>;
-
-/** Default lease TTLs. */
-export interface SystemTtls {
-  readonly defaultLeaseTtlSeconds: number;
-  readonly maxLeaseTtlSeconds: number;
-}
-
-export const DEFAULT_TTLS: SystemTtls = {
-  defaultLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
-  maxLeaseTtlSeconds: SYSTEM_LEASE_TTL_SECONDS,
-};
 
 interface PluginSource {
   factoryOf(entry: MountEntry, plugin: MountedPlugin): BackendFactory;
@@ -488,27 +472,4 @@ export function findMount(table: MountTable, path: string): Mount | undefined {
 export function mountEntryAt(table: MountTable, path: string): MountEntry | undefined {
   const builtIn = [table.system, table.token].find(({ entry }) => path.startsWith(entry.path));
   return builtIn === undefined ? findMount(table, path)?.entry : builtIn.entry;
-}
-
-function mountInfoOf(entry: MountEntry, system: SystemTtls, lockouts: LockoutDefaults): MountInfo {
-  const maxLeaseTtlSeconds = entry.maxLeaseTtlSeconds || system.maxLeaseTtlSeconds;
-  const defaultLeaseTtlSeconds = entry.defaultLeaseTtlSeconds || system.defaultLeaseTtlSeconds;
-  // As in Vault, 0 is the default. Taken literally, a time of 0 would turn the lockout off.
-  const ownLockout = Object.fromEntries(Object.entries(entry.userLockout).filter(([, value]) => value !== 0));
-  return {
-    path: entry.path,
-    type: entry.type,
-    accessor: entry.accessor,
-    uuid: entry.uuid,
-    options: new Map(Object.entries(entry.options)),
-    // The node's credentials may also unseal the cluster, so tenants never get them.
-    mayUseNodeCredentials: entry.namespaceId === undefined,
-    config: {
-      defaultLeaseTtlSeconds: Math.min(defaultLeaseTtlSeconds, maxLeaseTtlSeconds),
-      maxLeaseTtlSeconds,
-      ...(isAuthMount(entry)
-        ? { tokenType: entry.tokenType, userLockout: { ...lockouts[entry.type], ...ownLockout } }
-        : {}),
-    },
-  };
 }

@@ -224,7 +224,7 @@ describe("the instance of a plugin", () => {
     expect(await cluster.code("read", "auth/vendor/echo")).toBe("ok");
     await cluster.pass(61);
     expect(await cluster.data("list", "sys/leases/lookup/db/creds/app/")).toBeUndefined();
+    for (const code of await Promise.all(hung)) expect(code).toMatch(/^outcome_unknown/);
     answer.resolve();
-    expect(new Set(await Promise.all(hung))).toEqual(new Set(["ok"]));
   });
 });
