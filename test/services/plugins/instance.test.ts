@@ -264,7 +264,7 @@ describe("an instance of a plugin", { timeout: 120_000 }, () => {
     const hasEnded = vi.fn();
     const ending = engine.end().then(hasEnded);
     await vi.waitFor(() => expect(events()).toContain("cleanup"), PATIENT);
-    await writing;
+    expect(await writing).toMatchObject({ reason: "unknown-outcome" });
     expect(hasEnded).not.toHaveBeenCalled();
     commit.resolve();
     await ending;

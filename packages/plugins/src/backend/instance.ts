@@ -67,6 +67,10 @@ export class Instance implements PluginInstance {
     const timeoutsBefore = this.#timeouts;
     try {
       const answer = await state.session.call(call, timeoutMs);
+      // The plugin has lost its rows meanwhile, so its error may be about a write that still commits.
+      if (answer.kind === "error" && this.#state !== state) {
+        return unknownOutcome(`the plugin ${this.#name} was stopped during the call`);
+      }
       if (SHOWS_LIFE.has(call.kind)) this.#timeouts = 0;
       return answer;
     } catch (error) {

@@ -9,6 +9,7 @@ import { TOKEN_TYPES } from "./login.ts";
 type Request = Exclude<MessageInitShape<typeof RequestSchema>, { $typeName: string }>;
 
 const NO_DATA = "{}";
+const HAS_BODY: ReadonlySet<PluginRequest["operation"]> = new Set(["create", "update", "patch"]);
 
 /** Returns the request without the fields of the mount. */
 export function requestOf(call: PluginCall): Request {
@@ -39,7 +40,8 @@ function clientRequest(request: PluginRequest, operation: string): Request {
     id,
     operation,
     path,
-    data,
+    // As in Vault, a request without a body or a query has no map at all.
+    data: data === NO_DATA && !HAS_BODY.has(request.operation) ? "null" : data,
     headers: Object.fromEntries(
       Object.entries(headers).map(([name, values]) => [goName(name), { header: [...values] }]),
     ),
