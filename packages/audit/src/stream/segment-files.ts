@@ -20,6 +20,7 @@ import {
 import { readdir } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { StrongroomError } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
 import { syncDirectory } from "@strongroom/storage";
 import {
   BLOCK_BYTES,
@@ -46,16 +47,16 @@ const OVERLAP_MS = 200;
 
 /** Lists a directory, with each segment once and by its plain name. */
 export function namesIn(directory: string): readonly string[] {
-  const startMs = performance.now();
+  const startMs = nodeClock.monotonicMs();
   const names = readdirSync(directory);
-  return plainNames(performance.now() - startMs < OVERLAP_MS ? names : [...names, ...readdirSync(directory)]);
+  return plainNames(nodeClock.monotonicMs() - startMs < OVERLAP_MS ? names : [...names, ...readdirSync(directory)]);
 }
 
 /** Works like `namesIn`, off the caller's thread. */
 export async function namesInAside(directory: string): Promise<readonly string[]> {
-  const startMs = performance.now();
+  const startMs = nodeClock.monotonicMs();
   const names = await readdir(directory);
-  return plainNames(performance.now() - startMs < OVERLAP_MS ? names : [...names, ...(await readdir(directory))]);
+  return plainNames(nodeClock.monotonicMs() - startMs < OVERLAP_MS ? names : [...names, ...(await readdir(directory))]);
 }
 
 /** Returns the compressed file that `path` is, or that has replaced it. Returns undefined for any other file. */

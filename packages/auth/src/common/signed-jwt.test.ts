@@ -29,7 +29,11 @@ describe("verifiedClaims", () => {
       generateKeyPairSync("ed448"),
     ];
     /** Signs with any key, also with one that does not fit the algorithm. */
-    const signed = (header: { alg: string }, key: KeyObject, saltLength = Number(header.alg.slice(2)) / 8): string => {
+    const signed = (
+      header: { alg: string; crit?: unknown; exp?: number },
+      key: KeyObject,
+      saltLength = Number(header.alg.slice(2)) / 8,
+    ): string => {
       const text = [header, claims].map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
       const isPss = header.alg.startsWith("PS") && key.asymmetricKeyType === "rsa";
       const digest = key.asymmetricKeyType?.startsWith("ed") ? null : `sha${Number(header.alg.slice(2)) || 256}`;
@@ -54,7 +58,7 @@ describe("verifiedClaims", () => {
         if (!(await agrees(jwt, publicKey))) continue;
         valid.push([jwt, publicKey]);
         for (const crit of [["exp"], [], null])
-          expect(await agrees(signed({ alg, ...{ crit, exp: 1 } }, privateKey), publicKey)).toBe(false);
+          expect(await agrees(signed({ alg, crit, exp: 1 }, privateKey), publicKey)).toBe(false);
         expect(await agrees(signed({ alg }, privateKey, 20), publicKey)).toBe(!alg.startsWith("PS"));
         expect(await verifiedClaims(jwt, [...pairs.map((pair) => pair.publicKey), publicKey])).toEqual(claims);
       }

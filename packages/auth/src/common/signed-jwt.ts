@@ -12,7 +12,7 @@ export type Claims = Readonly<Record<string, unknown>>;
 interface Algorithm {
   readonly digest: string | null;
   readonly options: SigningOptions;
-  fits(key: KeyObject): boolean;
+  readonly fits: (key: KeyObject) => boolean;
 }
 
 /** RFC 7518 §3.3. */
