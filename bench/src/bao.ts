@@ -36,7 +36,7 @@ export async function startVault(options: ClusterOptions): Promise<Subject> {
 }
 
 async function startPeer(peer: Peer, options: ClusterOptions): Promise<Subject> {
-  const { directory, basePort, nodes = 3, network } = options;
+  const { directory, basePort, nodes = 3, network, pluginDirectory } = options;
   const [binary] = peerCommand(peer);
   const name = peer === "OpenBao" ? "openbao" : "vault";
   const auditFile = join(directory, "audit.log");
@@ -64,6 +64,7 @@ async function startPeer(peer: Peer, options: ClusterOptions): Promise<Subject> 
 api_addr = "${address}"
 cluster_addr = "https://${network?.clusterAddress(i) ?? clusterAddress}"
 disable_mlock = true
+${pluginDirectory === undefined ? "" : `plugin_directory = "${pluginDirectory}"`}
 storage "raft" {
   path = "${join(home, "data")}"
   node_id = "node-${i}"

@@ -31,9 +31,10 @@ export const JWT_ROLE = {
 /** Enables `auth/jwt` with a new RSA key, and returns a function that signs tokens with it. */
 export async function enableJwt(
   post: (path: string, body: object) => Promise<unknown>,
+  type = "jwt",
 ): Promise<(claims: Claims) => string> {
   const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-  await post("sys/auth/jwt", { type: "jwt" });
+  await post("sys/auth/jwt", { type });
   const keys = [publicKey.export({ format: "pem", type: "spki" })];
   await post("auth/jwt/config", { jwt_validation_pubkeys: keys, bound_issuer: ISSUER });
   const header = { alg: "RS256", kid: randomBytes(32).toString("base64url") };

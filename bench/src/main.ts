@@ -34,6 +34,7 @@ import { moveBench } from "./move.ts";
 import { moveCostBench } from "./move-cost.ts";
 import { UsageError } from "./options.ts";
 import { parsersBench } from "./parsers.ts";
+import { pluginsBench } from "./plugins.ts";
 import { raftBench } from "./raft.ts";
 import { referencesBench } from "./references.ts";
 import { soakBench } from "./soak.ts";
@@ -70,6 +71,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   failover: failoverBench,
   fleet: fleetBench,
   parsers: parsersBench,
+  plugins: pluginsBench,
   raft: raftBench,
   references: referencesBench,
   soak: soakBench,

@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { orUndefined } from "@strongroom/runtime";
 
 const TICK_US = 10_000;
 
@@ -23,6 +24,14 @@ export function threadsCpuUs(pid: number, name?: string): number {
 export function childrenCpuUs(): number {
   const fields = statOf("self");
   return (Number(fields[13]) + Number(fields[14])) * TICK_US;
+}
+
+/** Returns the running children of a process, whichever thread has started them. */
+export function childrenOf(pid: number): readonly number[] {
+  const lists = readdirSync(`/proc/${pid}/task`).map((thread) =>
+    orUndefined(() => readFileSync(`/proc/${pid}/task/${thread}/children`, "utf8")),
+  );
+  return (lists.join(" ").match(/\d+/g) ?? []).map(Number);
 }
 
 /** The time for which the machine's cores have been idle, added up. */

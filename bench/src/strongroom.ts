@@ -9,8 +9,9 @@ import { type Call, type ClusterOptions, prepare, type Servers, type Subject } f
 export async function startStrongroom(
   options: ClusterOptions & { readonly launcher?: string },
 ): Promise<Subject & { readonly addresses: readonly string[] }> {
-  const { network, nodes = 3, ...common } = options;
-  const cluster = await LocalCluster.create({ ...common, nodes });
+  const { network, nodes = 3, pluginDirectory, ...common } = options;
+  const config = pluginDirectory === undefined ? {} : { plugin_directory: pluginDirectory };
+  const cluster = await LocalCluster.create({ ...common, nodes, config });
   try {
     if (network !== undefined) announceProxies(cluster, network);
     await cluster.up();

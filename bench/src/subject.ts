@@ -7,6 +7,7 @@ export interface ClusterOptions {
   readonly nodes?: number;
   /** Proxies through which the nodes reach each other. By default they connect directly. */
   readonly network?: Network;
+  readonly pluginDirectory?: string;
 }
 
 /** A server or cluster under load. */
