@@ -4,7 +4,7 @@ import { approleFactory, userpassFactory } from "@strongroom/auth";
 import type { CoreResult } from "@strongroom/core/request";
 import { LiveStream } from "@strongroom/core/streams";
 import type { BackendFactory, Operation, PasswordHasher } from "@strongroom/logical";
-import { type Cancel, present } from "@strongroom/runtime";
+import { type Cancel, DAY_MS, present } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { cubbyholeFactory, kvFactory } from "@strongroom/secrets";
@@ -21,7 +21,6 @@ import { StreamClient } from "./stream-client.ts";
 import { authOf, bodyOf, type CallOptions, TestNode, type TestNodeOptions } from "./test-node.ts";
 import { TestWorkerCalls } from "./test-worker-calls.ts";
 
-const DAY_MS = 86_400_000;
 const END_OF_LONG_TIME_MS = 600_000;
 
 export const ROLES = ["leader", "follower"] as const;
