@@ -2,7 +2,6 @@
 import { flushCompileCache } from "node:module";
 import fc from "fast-check";
 import "./resolve-once.ts";
-import { sharePrimes } from "./shared-primes.ts";
 
 // Property-based tests get the same cases in every run, so that a red build is explained by its change.
 fc.configureGlobal({ seed: Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1) });
@@ -12,5 +11,3 @@ process.umask(0o022);
 
 // Node would write its cache only when the worker exits. Until then, each thread and child would strip all types again.
 flushCompileCache();
-
-if (process.env["TEST_SUITE"] === "quick") sharePrimes();
