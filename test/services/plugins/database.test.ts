@@ -1,20 +1,23 @@
 /** Database plugins below whole cores in memory: the plugin for Redis against Redis, and the test plugin for the faults. */
 import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { writeRehearsal } from "@strongroom/core/common";
+import type { DatabasePlugins, PluginUser } from "@strongroom/logical";
 import { SERVICE_PASSWORD, Service } from "@strongroom/network/testing";
 import { PluginDatabases, PluginRuntime } from "@strongroom/plugins";
 import { lineLogger, MetricsRegistry, present } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom } from "@strongroom/runtime/node";
 import { until, VirtualTime } from "@strongroom/runtime/testing";
 import { databaseFactoryWith } from "@strongroom/secrets";
+import { EffectMount, EngineTrials, FaultProxy, faultContract } from "@strongroom/secrets/testing";
 import { encodeHold, HOLD_KEY, runTransaction, type Transaction } from "@strongroom/storage";
 import { bodyOf, type MemoryCluster, openCluster } from "@strongroom/system/testing";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { installPlugins, readJournal } from "./programs.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "plugins-"));
@@ -24,8 +27,8 @@ const ROOT_PASSWORD = "root-sesame-1";
 
 type Login = Record<"username" | "password", string>;
 
-/** Returns a cluster with the mount `db`. The timers of its plugins run only by `pluginTime`. */
-async function newCluster() {
+/** The timers of the plugins run only by `pluginTime`. */
+function newRuntime() {
   const log: string[] = [];
   const pluginTime = new VirtualTime();
   const runtime = new PluginRuntime({
@@ -37,6 +40,12 @@ async function newCluster() {
     logger: lineLogger({ level: "debug", format: "json", write: (line) => void log.push(line) }),
     directory,
   });
+  return { runtime, log, pluginTime };
+}
+
+/** Returns a cluster with the mount `db`. */
+async function newCluster() {
+  const { runtime, log, pluginTime } = newRuntime();
   const plugins = new PluginDatabases(runtime);
   const cluster = await openCluster({
     backends: [databaseFactoryWith(async () => plugins)],
@@ -299,6 +308,67 @@ describe("a database plugin", () => {
     expect(await cluster.code("update", "db/config/main", { body: {} })).toContain(reason);
     expect(starts()).toEqual([]);
   });
+});
+
+/** Stands between the engine and the host, and has the test plugin play a fault before or after a change. */
+class PluginFaults extends FaultProxy {
+  around(plugins: DatabasePlugins): DatabasePlugins {
+    const both = ["server error", "late server error"] as const;
+    return {
+      release: (mountUuid) => plugins.release(mountUuid),
+      connect: (target) => {
+        const real = plugins.connect(target);
+        return {
+          open: (wait) => real.open(wait),
+          createUser: (user, wait) => real.createUser(this.#spoilt("NewUser", user, both), wait),
+          changeCredential: (user, wait) => real.changeCredential(this.#spoilt("UpdateUser", user, both), wait),
+          changeExpiry: (user, wait) => real.changeExpiry(user, wait),
+          // This plugin refuses to drop an absent user, so a revocation that has failed late must be forced.
+          dropUser: (user, wait) => real.dropUser(this.#spoilt("DeleteUser", user, ["server error"]), wait),
+          close: () => real.close(),
+        };
+      },
+    };
+  }
+
+  protected createServer(): Server {
+    return createServer();
+  }
+
+  #spoilt<T extends PluginUser>(name: string, user: T, kinds: readonly ("server error" | "late server error")[]): T {
+    const fault = this.meet({ name, faults: kinds.map((kind) => ({ kind })) });
+    return fault === undefined ? user : { ...user, statements: [fault === "server error" ? "fault 503" : "late 503"] };
+  }
+}
+
+describe("the engine with a plugin", () => {
+  const { runtime } = newRuntime();
+  const proxy = new PluginFaults();
+  const plugins = proxy.around(new PluginDatabases(runtime));
+  const mount = new EffectMount(databaseFactoryWith(async () => plugins));
+  const users = mkdtempSync(join(directory, "users-"));
+  const trials = new EngineTrials({ mount, objects: () => readdirSync(users) });
+  const works = ({ username = "", password = "" }): boolean =>
+    existsSync(join(users, username)) && readFileSync(join(users, username), "utf8") === password;
+
+  beforeAll(async () => {
+    const program = { command: "test-plugin", sha256: hashes["test-plugin"], args: [], env: [] };
+    const plugin = { type: "database", name: "files", version: "", ...program, isPinned: false, revision: "1" };
+    Object.assign(mount.storage, { findPlugin: () => plugin });
+    for (const name of ["root", "batch"]) writeFileSync(join(users, name), ROOT_PASSWORD);
+    const login = { username: "root", password: ROOT_PASSWORD };
+    await trials.must("POST config/main", { plugin_name: "files", directory: users, ...login, allowed_roles: "*" });
+    await trials.must("POST roles/app", { db_name: "main" });
+    await trials.must("POST static-roles/batch", { db_name: "main", username: "batch", rotation_period: "10000h" });
+  });
+  afterAll(() => runtime.close());
+
+  const operations = {
+    ...trials.leased("a user", "GET creds/app", works),
+    ...trials.rotated("a password", { rotate: "POST rotate-role/batch", read: "GET static-creds/batch", works }),
+    ...trials.root("POST rotate-root/main", () => trials.cycle("GET creds/app")),
+  };
+  faultContract({ covers: "database/drivers/plugin", proxy, operations });
 });
 
 function hold(tx: Transaction): void {

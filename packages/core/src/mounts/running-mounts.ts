@@ -57,11 +57,10 @@ export class RunningMounts {
     this.#tableIndex = index;
     for (const { uuid } of entriesOf(...replaced.map(({ state }) => state))) {
       const mount = this.#running.get(uuid);
-      if (mount === undefined) continue;
-      const isCurrent = this.#isCurrent(mount.entry);
-      if (!isCurrent) this.#running.delete(uuid);
-      // A mount in the trash keeps its backend, but no connection and no process of a plugin.
-      if (!isCurrent || table.enabled(uuid) === undefined) mount.backend.release?.();
+      // A disabled mount is still in the table, but keeps no connection and no process of a plugin.
+      if (mount === undefined || (this.#isCurrent(mount.entry) && table.enabled(uuid) !== undefined)) continue;
+      this.#running.delete(uuid);
+      mount.backend.release?.();
     }
   }
 

@@ -15,6 +15,6 @@ export type { Reply } from "../pki/testing/pki-mount.ts";
 export { EffectMount } from "./effect-mount.ts";
 export { EngineTrials, loginTrials } from "./faults/engine-trials.ts";
 export { faultContract, type Operations } from "./faults/fault-contract.ts";
-export { StreamProxy } from "./faults/fault-proxy.ts";
+export { FaultProxy, StreamProxy } from "./faults/fault-proxy.ts";
 export { HttpProxy } from "./faults/http-proxy.ts";
 export { MortalNode } from "./mortal-node.ts";
