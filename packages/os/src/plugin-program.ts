@@ -11,7 +11,7 @@ interface Program {
 }
 
 /** The node cannot run a program. */
-export class PluginProgramError extends Error {}
+class PluginProgramError extends Error {}
 
 const CHUNK_BYTES = 1024 * 1024;
 

@@ -33,7 +33,7 @@ export {
   type StoredVersion,
   writePlugin,
 } from "./plugin-rows.ts";
-export { canonicalVersion, compareVersions, isBuiltInVersion } from "./plugin-version.ts";
+export { canonicalVersion, isBuiltInVersion } from "./plugin-version.ts";
 export { readLocally } from "./read-locally.ts";
 export {
   findRehearsal,

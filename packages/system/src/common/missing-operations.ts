@@ -8,6 +8,12 @@ export const MISSING_IN_SYS: readonly MissingOperations[] = [
     instead: "Put the program into plugin_directory, and register it at sys/plugins/catalog.",
   },
   {
+    paths: ["plugins/catalog/+"],
+    only: ["read", "update", "delete"],
+    feature: "plugins without a type",
+    instead: "Put auth, database or secret before the plugin's name.",
+  },
+  {
     paths: ["pprof"],
     feature: "the profiler of Go",
     instead: "Use sys/metrics, or collect a report with `strongroom debug`.",
