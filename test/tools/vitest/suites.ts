@@ -38,7 +38,7 @@ export const SLOW: string[] = [
   "access/oidc-providers",
   "clients/{frameworks,libraries/scenarios}",
   "cluster/{distance,on-call,operator-guides}",
-  "console/{access,ceremony,changing-state,cluster,engines,people,secrets-in-a-team,setup,sharing,start,written-forms}",
+  "console/{access,ceremony,changing-state,cluster,engines,people,plugins,secrets-in-a-team,setup,sharing,start,written-forms}",
   "engines/{acme,links,mongodb-cassandra}",
   "kubernetes/{move,sealed-secrets,takeover}",
   "recovery/{backups,damaged-data,destroy,read-back,recover}",
