@@ -161,12 +161,12 @@ export const SAMPLE_DELETIONS: Readonly<Record<string, SampleDeletion>> = {
       return {};
     },
   },
-  "sys/plugins/catalog/:type/:name": { make: own((_name, { sample }) => ({ ...sample, version: "" })) },
   "sys/plugins/pins/:type/:name": {
     async setUp(table) {
-      for (const name of ["doomed", "neighbour"])
-        await write(table, `sys/plugins/catalog/database/${name}`, SAMPLE_BODIES["sys/plugins/catalog/:type/:name"]);
+      const plugin = { ...SAMPLE_BODIES["sys/plugins/catalog/:type/:name"], version: "v1.0.0" };
+      for (const name of ["doomed", "neighbour"]) await write(table, `sys/plugins/catalog/database/${name}`, plugin);
     },
+    make: own(() => ({ version: "v1.0.0" })),
   },
   "sys/plan": { make: own(() => ({ voters: 3 })) },
   "sys/config/cors": { make: own(() => ({ allowed_origins: "https://app.test" })) },

@@ -30,8 +30,8 @@ const WITHOUT_OBJECT: readonly RegExp[] = [
   // The object needs another system, or a name or document of one.
   /^database\/static-roles\/|^ldap\/(static-role|library)\/|^auth\/aws\/config\/sts\/|^auth\/cert\/crls\//,
   /^azure\/roles\/|^gcp\/(roleset|(static|impersonated)-account)\//,
-  // A read finds the sample only with its version. The name has one spelling.
-  /^sys\/plugins\/catalog\//,
+  // The sample of a plugin has no version to pin. The name has one spelling.
+  /^sys\/plugins\/pins\//,
   // The sample's name is taken by a mount.
   /^sys\/namespaces\//,
   // The sample's name is taken by an entity.

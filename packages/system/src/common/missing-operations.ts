@@ -14,6 +14,11 @@ export const MISSING_IN_SYS: readonly MissingOperations[] = [
     instead: "Put auth, database or secret before the plugin's name.",
   },
   {
+    paths: ["plugins/reload/backend/status"],
+    feature: "the status of a reload",
+    instead: "A reload holds on all nodes once it has returned.",
+  },
+  {
     paths: ["pprof"],
     feature: "the profiler of Go",
     instead: "Use sys/metrics, or collect a report with `strongroom debug`.",
