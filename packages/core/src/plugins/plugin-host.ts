@@ -4,7 +4,7 @@
  */
 import type { Barrier } from "@strongroom/barrier";
 import { type PluginAnswer, type RegisteredPlugin, refused } from "@strongroom/logical";
-import { NO_BYTES, orUndefined, present } from "@strongroom/runtime";
+import { asError, type Cancel, NO_BYTES, orUndefined, present } from "@strongroom/runtime";
 import { type Invalidation, runTransaction, type Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { changesEpoch, MOUNTS_EPOCH } from "../common/epochs.ts";
@@ -29,6 +29,7 @@ import { pluginObstacle } from "./plugin-obstacle.ts";
 import { pluginSystem } from "./plugin-system.ts";
 import { trialRows } from "./trial-rows.ts";
 
+const WATCH_MS = 1_000;
 const ELSEWHERE: Reply = { kind: "elsewhere" };
 
 interface PluginHostParts extends HostedMountParts {
@@ -41,12 +42,13 @@ type Standing = (Placement & { readonly retired: string | undefined }) | { reado
 
 export class PluginHost implements BackgroundTask {
   readonly name = "plugins";
-  readonly everyMs = 1_000;
+  readonly everyMs = 60_000;
   readonly #parts: PluginHostParts;
   /** The keys of both maps are the UUIDs of mounts. */
   readonly #hosted = new Map<string, HostedMount>();
   readonly #ending = new Map<string, Promise<void>>();
   readonly #pluginsOfPart = new WeakMap<MountPart, readonly string[]>();
+  #cancelWatch: Cancel | undefined;
   #isClosed = false;
 
   constructor(parts: PluginHostParts) {
@@ -58,19 +60,12 @@ export class PluginHost implements BackgroundTask {
     return changesEpoch(event, MOUNTS_EPOCH);
   }
 
-  /** Starts and ends instances as the state says. It waits for none of them. */
   async run(): Promise<void> {
-    readLocally(this.#parts.store, (tx) => {
-      for (const uuid of new Set([...this.#enabledPlugins(tx), ...this.#hosted.keys()])) {
-        const standing = this.#standingOf(tx, uuid);
-        if ("obstacle" in standing) this.#end(uuid, { drains: true });
-        else if (standing.retired === undefined) this.#hostedFor(standing).keepRunning();
-        else if (this.#hosted.get(uuid)?.isIdle === true) this.#end(uuid, { drains: false });
-      }
-    });
+    this.#follow();
   }
 
   standBy(): void {
+    this.#stopWatching();
     for (const uuid of this.#hosted.keys()) this.#end(uuid, { drains: false });
   }
 
@@ -95,6 +90,39 @@ export class PluginHost implements BackgroundTask {
     } catch (error) {
       return leads() ? notRunning(reasonOf(error)) : ELSEWHERE;
     }
+  }
+
+  /** Starts and ends instances as the state says. It waits for none of them. */
+  #follow(): void {
+    readLocally(this.#parts.store, (tx) => {
+      const uuids = new Set([...this.#enabledPlugins(tx), ...this.#hosted.keys()]);
+      if (uuids.size === 0) this.#stopWatching();
+      else this.#watch();
+      for (const uuid of uuids) {
+        const standing = this.#standingOf(tx, uuid);
+        if ("obstacle" in standing) this.#end(uuid, { drains: true });
+        else if (standing.retired === undefined) this.#hostedFor(standing).keepRunning();
+        else if (this.#hosted.get(uuid)?.isIdle === true) this.#end(uuid, { drains: false });
+      }
+    });
+  }
+
+  /** Follows the state each second. A leader without plugins has no such timer. */
+  #watch(): void {
+    const { store, barrier, timers, logger } = this.#parts;
+    this.#cancelWatch ??= timers.every(WATCH_MS, () => {
+      try {
+        if (store.isLeaderNode() && !barrier.sealed) this.#follow();
+        else this.standBy();
+      } catch (error) {
+        logger.warn("background work failed; retrying", { task: this.name, error: asError(error) });
+      }
+    });
+  }
+
+  #stopWatching(): void {
+    this.#cancelWatch?.();
+    this.#cancelWatch = undefined;
   }
 
   /** An empty reply says that the question could not be opened: this node is sealed, or lacks its key so far. */
@@ -161,6 +189,7 @@ export class PluginHost implements BackgroundTask {
       () => new HostedMount(this.#parts, placement, this.#ending.get(uuid) ?? Promise.resolve()),
     );
     hosted.mount = placement.mount;
+    this.#watch();
     return hosted;
   }
 

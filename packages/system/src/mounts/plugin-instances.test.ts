@@ -139,6 +139,12 @@ describe("the instance of a plugin", () => {
     expect(await running()).toEqual([]);
   });
 
+  it("ends by itself within a second of the loss of leadership", async () => {
+    cluster.store.setLeadership({ leader: false, raftTerm: 2 });
+    await cluster.tick(1);
+    await expect.poll(() => plugins.running.size).toBe(0);
+  });
+
   it("does not run on hold, or in a test copy", async () => {
     await commit((tx) => tx.put(HOLD_KEY, 0, Uint8Array.of(1)));
     expect(await running()).toEqual([]);
