@@ -43,9 +43,12 @@ export function storeGaps(plan: ImportPlan, outcome: ImportOutcome & { readonly 
     const { open, mended } = await findGaps(plan, outcome);
     const [own, ofSnapshot] = [sourceOf(run), `${sourceOf(run)} snapshot`];
     // Only an import with a snapshot can tell that such a gap is gone.
-    const found = new Map([[own, merged(open)]]);
-    if (run.snapshot !== undefined)
-      found.set(ofSnapshot, merged([...run.gaps.reported, ...findDivergences(plan, outcome)]));
+    const ofRows = run.snapshot === undefined ? [] : [...run.gaps.reported, ...findDivergences(plan, outcome)];
+    // A path has one gap. That of a mount's leases must not replace the reason for which the mount is missing.
+    const rowPaths = new Set(ofRows.map(({ path }) => trimEnd(path, "/")));
+    const isShared = ({ path }: FoundGap): boolean => rowPaths.has(trimEnd(path, "/"));
+    const found = new Map([[own, merged(open.filter((gap) => !isShared(gap)))]]);
+    if (run.snapshot !== undefined) found.set(ofSnapshot, merged([...open.filter(isShared), ...ofRows]));
     const names = new Set([...found.values()].flatMap((gaps) => gaps.map(({ path }) => path)));
     const closes = mended.filter((path) => !names.has(path) && stored.get(path)?.state !== "mended");
     await send(run, own, "mended", closes);
