@@ -41,6 +41,7 @@ export const SLOW: string[] = [
   "console/{access,ceremony,changing-state,cluster,engines,people,plugins,secrets-in-a-team,setup,sharing,start,written-forms}",
   "engines/{acme,links,mongodb-cassandra}",
   "kubernetes/{move,sealed-secrets,takeover}",
+  "plugins/openbao-sdk",
   "recovery/{backups,damaged-data,destroy,read-back,recover}",
   "seal/{ceremony-crash,seal-migration}",
   "transfer/{complete-applications,complete-keys,complete-snapshot,cut-over,from-vault,history,import}",
