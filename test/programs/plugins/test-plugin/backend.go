@@ -77,6 +77,9 @@ func (b *backend) runTimer() {
 }
 
 func (b *backend) periodic(ctx context.Context, _ *logical.Request) error {
+	if *isIdle {
+		return nil
+	}
 	record("periodic")
 	_, err := b.increment(ctx, "periodic")
 	return err

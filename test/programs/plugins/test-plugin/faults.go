@@ -49,7 +49,11 @@ func playFault(name, password string) error {
 	case "hang":
 		time.Sleep(time.Hour)
 	case "freeze":
-		return syscall.Kill(os.Getpid(), syscall.SIGSTOP)
+		// The signal may arrive after this thread could have answered.
+		if err := syscall.Kill(os.Getpid(), syscall.SIGSTOP); err != nil {
+			return err
+		}
+		time.Sleep(time.Hour)
 	case "flood":
 		flood()
 	case "leak":

@@ -22,6 +22,7 @@ var (
 	version     = flag.String("version", "", "the version that the plugin reports")
 	journalFile = flag.String("journal", "", "a file that gets a line for each effect outside the host")
 	timerPeriod = flag.Duration("timer", 0, "the period of a timer that each mount runs by itself")
+	isIdle      = flag.Bool("idle", false, "do no periodic work")
 	startFault  = flag.String("start", "", "a fault before the handshake: exit, hang or nonsense")
 	setupFault  = flag.String("setup", "", "a fault in the setup of a mount, by its name under fault/")
 )
@@ -62,7 +63,7 @@ func playStartFault() {
 		fmt.Fprintln(os.Stderr, "the test plugin refuses to start")
 		os.Exit(0)
 	case "nonsense":
-		fmt.Println("this line is no handshake")
+		fmt.Println("1|99|this is no handshake")
 		time.Sleep(time.Hour)
 	case "hang":
 		time.Sleep(time.Hour)
