@@ -32,6 +32,11 @@ export class VaultData {
     return (value?.kind === "array" ? value.elements() : value ? [value] : []).flatMap((each) => each.asString() || []);
   }
 
+  /** Returns the whole object as JSON text, with its numbers unchanged. */
+  json(): string {
+    return this.#node?.isObject() ? Buffer.from(this.#node.bytes()).toString() : "{}";
+  }
+
   flag(name: string): boolean {
     return this.#node?.at(name)?.asBoolean() === true;
   }
@@ -41,6 +46,8 @@ export class VaultData {
 export interface VaultLogin {
   readonly metadata: ReadonlyMap<string, string>;
   readonly data: VaultData;
+  /** What a plugin has answered to the login, which a renewal sends back. Only the token of a plugin has it. */
+  readonly grant?: VaultData;
 }
 
 export interface ImportedLogin extends Pick<TokenGrant, "role" | "rolePath"> {
@@ -50,6 +57,8 @@ export interface ImportedLogin extends Pick<TokenGrant, "role" | "rolePath"> {
 
 export interface VaultLease {
   readonly data: VaultData;
+  /** The data of the response that the client got. Only the lease of a plugin has it. */
+  readonly response?: VaultData;
   /** The ID of the move, for `RequestContext.importState`. */
   readonly move: string;
   /** The token that it belongs to, if that has moved. */

@@ -59,6 +59,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/move/aliases",
     "sys/move/cubbyholes",
     "sys/move/leases",
+    "sys/move/plugin-rows",
     "sys/move/secret-ids",
     "sys/move/tokens",
   ],

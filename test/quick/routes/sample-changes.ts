@@ -141,6 +141,11 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
     const times = { issue_time: table.time.wallMs(), expire_time: table.time.wallMs() + 3_600_000 };
     return item({ id: "queue/creds/a/b", ...times, internal_data: { secret_type: "creds", username: "u" } });
   },
+  "sys/move/plugin-rows": async (table) => {
+    await made(table, "sys/plugins/catalog/secret/moved", SAMPLE_BODIES["sys/plugins/catalog/:type/:name"]);
+    await made(table, "sys/mounts/moved", { type: "moved", imported_backend_uuid: UUID });
+    return item({ mount: "moved/", backend_uuid: UUID, key: "a", value: "YQ==" });
+  },
   ...each(["sys/move/ledger", "sys/move/end"], { kind: "tokens" }),
   // A node in memory has no cluster that would write the token's own row.
   "sys/storage/raft/join-token": async ({ node }) => {

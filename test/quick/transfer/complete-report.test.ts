@@ -120,7 +120,7 @@ describe("the report of a complete move", () => {
   });
 
   it.each([
-    ["mssql-database-plugin", "server=db;user id=sa;password=the-value", "plugin not found"],
+    ["mysql-database-plugin", "the-value", "connection_url"],
     ["postgresql-database-plugin", "postgresql://{{username}}:{{password}}@db/a?sslrootcert=/etc/ca.pem", "tls_ca"],
   ])(
     "foresees that a connection of %s is refused, and shows no password",

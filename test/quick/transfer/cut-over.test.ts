@@ -115,7 +115,9 @@ describe("cut-over with the URL of the old server", () => {
     expect(out).toMatch(/Root tokens do not move \(1\).*-root-tokens/);
     expect(out).toContain("Lockouts do not move");
     const { left } = await rehearse("-root-tokens");
-    expect((left as Body[]).map(({ reason }) => reason)).toContain("Strongroom does not run the plugin secret/acme");
+    expect((left as Body[]).map(({ reason }) => reason)).toContain(
+      "only an operator registers a plugin here, such as secret/acme",
+    );
     expect(await cutOver()).toMatchObject({ code: 0 });
     expect(await to.write("auth/token/lookup-accessor", { accessor: "job" })).toMatchObject({ policies: ["root"] });
   });

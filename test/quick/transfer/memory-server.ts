@@ -18,7 +18,7 @@ export class MemoryServer extends MemoryCluster {
   #listener!: TestServer;
 
   /** It has KV at `secret/`. */
-  static async start(options: Pick<ClusterOptions, "kdf"> = {}): Promise<MemoryServer> {
+  static async start(options: Pick<ClusterOptions, "kdf" | "pluginDirectory"> = {}): Promise<MemoryServer> {
     const server = await new MemoryServer({
       backends: BACKENDS,
       background: true,

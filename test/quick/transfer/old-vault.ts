@@ -46,14 +46,15 @@ export class OldVault {
     return new Date(this.#startMs + hours * HOUR_MS).toISOString();
   }
 
-  /** Copies the node's tables of mounts to the rows. */
-  async storeMounts(): Promise<void> {
+  /** Copies the node's tables of mounts to the rows. `amendments` has further members of entries, by the mount's path. */
+  async storeMounts(amendments: Readonly<Record<string, Body>> = {}): Promise<void> {
     for (const [table, prefix] of Object.entries({ mounts: "", auth: "auth/" })) {
       const entries = Object.entries(await this.server.read(`sys/${table}`)).map(([path, entry]) => ({
         ...(entry as Body),
         path,
         uuid: folderOf(prefix + path),
         backend_aware_uuid: "kv",
+        ...amendments[prefix + path],
       }));
       this.#writer.put(`core/${table}`, JSON.stringify({ entries }));
     }

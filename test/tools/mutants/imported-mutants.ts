@@ -38,6 +38,9 @@ export const MOVED_MUTANTS: readonly Mutant[] = [
     ["rehearsal-kept-tokens", "a token of the rehearsal stays", "token.creationTimeMs > rehearsal.sinceMs", "false"],
     ["rehearsal-kept-child", "an administrator's test token stays", " && token.noIdentityPolicies !== true"],
   ]),
+  ...mutantsOf({ file: "packages/transfer/src/rows/plugin-rows.ts", test: "test/quick/transfer/plugins.test.ts" }, [
+    ["moved-plugin-login", "a plugin's login comes beside a wider policy", "mount.type !== LOGIN", "true"],
+  ]),
   ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: TOKENS }, [
     ["moved-doubled-uses", "both servers count the uses of a token", "numUses > 0 && move", "numUses < 0 && move"],
   ]),

@@ -3,6 +3,7 @@ import { ALIASES } from "./imported-aliases.ts";
 import { CUBBYHOLES } from "./imported-cubbyholes.ts";
 import type { ImportedKind } from "./imported-kind.ts";
 import { LEASES } from "./imported-leases.ts";
+import { PLUGIN_ROW_KIND } from "./imported-plugin-rows.ts";
 import { SECRET_IDS } from "./imported-secret-ids.ts";
 import { TOKENS } from "./imported-tokens.ts";
 
@@ -12,6 +13,7 @@ interface Kinds {
   readonly tokens: typeof TOKENS;
   readonly "secret-ids": typeof SECRET_IDS;
   readonly aliases: typeof ALIASES;
+  readonly "plugin-rows": typeof PLUGIN_ROW_KIND;
 }
 
 export type KindName = keyof Kinds;
@@ -24,6 +26,7 @@ const KINDS: Kinds = {
   tokens: TOKENS,
   "secret-ids": SECRET_IDS,
   aliases: ALIASES,
+  "plugin-rows": PLUGIN_ROW_KIND,
 };
 
 /** The kinds are listed in the order in which a closed move settles them. */

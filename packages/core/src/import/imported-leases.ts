@@ -18,6 +18,7 @@ export interface OldLease {
   readonly expireTimeMs: number;
   readonly renewable: boolean;
   readonly data: VaultData;
+  readonly response: VaultData;
 }
 
 export const LEASES: ImportedKind<OldLease, LeaseRef> = {
@@ -40,7 +41,7 @@ export const LEASES: ImportedKind<OldLease, LeaseRef> = {
     const entry = () => present(rows.get(tx, ref), "the lease is here");
     if (earlier === undefined) {
       const path = lease.id.slice(0, lease.id.lastIndexOf("/"));
-      const internal = internalOf(scope, mount, lease.data, holder);
+      const internal = internalOf(scope, mount, lease, holder);
       addDormantLease(scope, ref, { ...terms, kind: "secret", path, internal });
       rememberSuffix(services.dependencies.barrier, tx, lease.id);
     } else updateDormantLease(scope, ref, entry(), terms);
@@ -77,7 +78,7 @@ function newRef({ services, tx }: ImportScope, mount: Mount, id: string): LeaseR
 function internalOf(
   { services, tx, move, nowMs }: ImportScope,
   mount: Mount,
-  data: VaultData,
+  { data, response }: OldLease,
   holder: ImportedToken | undefined,
 ): Internal {
   const hooks = mount.backend.importedLeases;
@@ -87,6 +88,6 @@ function internalOf(
   const generatePassword = (policy: string): string => services.passwordPolicies.generate(tx, policy, entropy);
   return hooks.add(
     { storage: services.mounts.storage(tx, mount), nowMs, presentMs, mount: mount.info, entropy, generatePassword },
-    { data, move, holder: holder && { entityId: holder.entry.entityId, tokenHash: holder.hash } },
+    { data, response, move, holder: holder && { entityId: holder.entry.entityId, tokenHash: holder.hash } },
   );
 }

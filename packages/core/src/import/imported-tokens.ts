@@ -43,6 +43,7 @@ export interface OldToken extends Copied {
   /** The name of its parent in the ledger, or "". */
   readonly parent: string;
   readonly data: VaultData;
+  readonly grant: VaultData;
 }
 
 export interface TokenPlace {
@@ -163,7 +164,7 @@ function requireNoCycle({ services, tx }: ImportScope, { hash, entry }: Imported
   }
 }
 
-function issuerOf(scope: ImportScope, { policies, path, meta, data }: OldToken): Issuer {
+function issuerOf(scope: ImportScope, { policies, path, meta, data, grant }: OldToken): Issuer {
   const { services, tx } = scope;
   const own = services.mounts.table(tx, "read").token.entry;
   if (policies[0] === WRAPPING_POLICY) return { mount: own, path: WRAPPING_LEASE_PATH };
@@ -174,6 +175,7 @@ function issuerOf(scope: ImportScope, { policies, path, meta, data }: OldToken):
   const login = backend.importedLogin?.(services.mounts.storage(tx, mount), {
     metadata: new Map(Object.entries(meta)),
     data,
+    grant,
   });
   return { mount: mount.entry, path, login: login ?? { internal: backend.renewLogin === undefined ? {} : undefined } };
 }
@@ -193,7 +195,7 @@ interface Relations {
 }
 
 function entryOf(scope: ImportScope, token: OldToken, { issuer, lease, parent, before }: Relations): TokenEntry {
-  const { id: _id, parent: _parent, data: _data, ...copied } = token;
+  const { id: _id, parent: _parent, data: _data, grant: _grant, ...copied } = token;
   const { login, mount } = issuer;
   const kept = scope.isRehearsal ? undefined : before;
   const isRenewedHere = kept !== undefined && kept.issueTimeMs > token.issueTimeMs;

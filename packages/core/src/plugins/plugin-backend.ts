@@ -20,7 +20,7 @@ import { isAuthMount, type MountEntry, type MountedPlugin } from "../mounts/moun
 import { expected, invalidAnswer } from "./failures.ts";
 import { lockoutOf } from "./login-lockout.ts";
 import type { PluginCalls } from "./plugin-calls.ts";
-import { grantOf, renewalOf } from "./plugin-logins.ts";
+import { grantOf, keptOfVault, renewalOf } from "./plugin-logins.ts";
 import { accessTo, type PathAccess } from "./special-paths.ts";
 
 type Calls = () => Pick<PluginCalls, "call">;
@@ -95,6 +95,9 @@ function leaseHooks(calls: Calls): Partial<Backend> {
     async revoke(context, lease) {
       expected("empty", await calls().call(context.mount.uuid, { kind: "revoke", lease }, context));
     },
+    importedLeases: {
+      add: (_context, { data, response }) => ({ internalData: data.json(), data: response?.json() ?? "{}" }),
+    },
   };
 }
 
@@ -107,6 +110,7 @@ function loginHooks(calls: Calls): Partial<Backend> {
     renewLogin: ({ prepared }) => (prepared as TokenGrant | undefined) ?? NEEDS_PREPARE,
     // The pipeline asks the plugin for the role, before the login.
     roleOfLogin: () => undefined,
+    importedLogin: (_storage, login) => ({ internal: keptOfVault(login) }),
     lockedNames,
     unlock: (context, name) => lockoutOf(context, name).succeeded(context.storage),
   };

@@ -1,12 +1,20 @@
 /** Converts between a plugin's login and the grant of a token. The token's lease keeps the login, for renewals. */
-import type { ClientCertificates, HeldLogin, Internal, PluginCall, PluginLogin, TokenGrant } from "@strongroom/logical";
+import type {
+  ClientCertificates,
+  HeldLogin,
+  Internal,
+  PluginCall,
+  PluginLogin,
+  TokenGrant,
+  VaultLogin,
+} from "@strongroom/logical";
 
-/** A login that a move has brought may have only its `internalData`. */
+/** A login that a move has brought has no `path`, and only a part of `login`. */
 interface KeptLogin {
   readonly internalData: string;
   /** Below the mount. */
   readonly path?: string;
-  readonly login?: Omit<PluginLogin, "internal">;
+  readonly login?: Partial<Omit<PluginLogin, "internal">>;
 }
 
 const UNKNOWN_LOGIN = {
@@ -32,10 +40,22 @@ export function grantOf({ internal, ...login }: PluginLogin, path: string): Toke
   };
 }
 
+/** A plugin may return the login of a renewal unchanged, so that must have the limits that it had at Vault. */
+export function keptOfVault({ data, grant }: VaultLogin): Internal {
+  const seconds = (name: string): number => Math.max(0, Math.floor(Number(grant?.text(name))) || 0);
+  const login = {
+    aliasName: grant?.text("alias_name") ?? "",
+    ttlSeconds: seconds("ttl"),
+    maxTtlSeconds: seconds("max_ttl"),
+    periodSeconds: seconds("period"),
+  };
+  return { internalData: data.json(), login };
+}
+
 export function renewalOf(held: HeldLogin): PluginCall & { readonly kind: "renew-login" } {
   const { displayName, policies, metadata, issueTimeMs, incrementSeconds, clientCertificates } = held;
   const { internalData, path = "login", login } = held.internal as unknown as KeptLogin;
-  const kept = login ?? { ...UNKNOWN_LOGIN, displayName, policies, metadata: Object.fromEntries(metadata) };
+  const kept = { ...UNKNOWN_LOGIN, displayName, policies, metadata: Object.fromEntries(metadata), ...login };
   const connection = { remoteAddress: "", certificates: certificatesOf(clientCertificates) };
   const internal = { internalData };
   return { kind: "renew-login", path, login: { ...kept, internal }, issueTimeMs, incrementSeconds, connection };

@@ -2,6 +2,12 @@
 import { LogicalError } from "@strongroom/logical";
 import { DETAIL_FIELDS } from "./connection-fields.ts";
 import { type ConnectionDetails, checkConnection, NEW_CONNECTION } from "./connection-row.ts";
+import { PLUGINS } from "./drivers/index.ts";
+
+/** False for a `plugin_name` that only a plugin can serve. */
+export function hasDriver(pluginName: string): boolean {
+  return PLUGINS.includes(pluginName);
+}
 
 /** Returns the reason for which a new mount refuses these fields of `config/:name`, or undefined. */
 export function connectionRefusal(name: string, fields: Readonly<Record<string, unknown>>): string | undefined {

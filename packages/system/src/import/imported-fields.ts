@@ -69,6 +69,10 @@ export const TOKEN_FORM: ItemForm<"tokens"> = formOf({
     explicit_max_ttl: duration("The limit of its lifetime."),
     period: duration("The lifetime after each renewal."),
     ...LEASE_TERMS,
+    plugin_grant: {
+      type: "object",
+      description: "What a plugin has answered to the login: alias_name, and ttl, max_ttl and period in seconds.",
+    },
   },
   twins: ({ parent, role, path, entityId }) => [
     parent === "" ? "auth/token/create-orphan" : "",
@@ -98,6 +102,7 @@ export const TOKEN_FORM: ItemForm<"tokens"> = formOf({
     expireTimeMs: count(fields.get("expire_time")),
     renewable: fields.get("renewable"),
     data: new VaultData(fields.get("internal_data")),
+    grant: new VaultData(fields.get("plugin_grant")),
   }),
 });
 
@@ -125,6 +130,12 @@ export const LEASE_FORM: ItemForm<"leases"> = formOf({
     id: text("The ID of the lease."),
     token: text("The name of the item that has brought its token, if that has moved."),
     ...LEASE_TERMS,
+    response_data: {
+      type: "object",
+      secret: true,
+      size: "body",
+      description: "The data that the client got, which a plugin gets back with a renewal or a revocation.",
+    },
   },
   twins: ({ id }) => [id.split("/").slice(0, -1).join("/")],
   endedAt: "sys/leases/revoke-force/*",
@@ -136,7 +147,27 @@ export const LEASE_FORM: ItemForm<"leases"> = formOf({
     expireTimeMs: count(fields.get("expire_time")),
     renewable: fields.get("renewable"),
     data: new VaultData(fields.get("internal_data")),
+    response: new VaultData(fields.get("response_data")),
   }),
+});
+
+export const PLUGIN_ROW_FORM: ItemForm<"plugin-rows"> = formOf({
+  what: "rows of plugins",
+  description: "This move must have created the mount, with `imported_backend_uuid`.",
+  members: {
+    mount: text("The path of the mount, such as consul/ or auth/corp/."),
+    backend_uuid: text("The backend_aware_uuid of the mount at the old server."),
+    key: { ...secret("The key under which the plugin has stored the row."), size: "medium" },
+    value: { ...secret("The row, in base64."), size: "body" },
+  },
+  // A row may stand for any object of the mount.
+  twins: ({ mount }, { mountAt }) => [`${mountAt(mount)?.path ?? mount}*`],
+  endedAt: "sys/mounts/*",
+  convert(fields) {
+    const value = orUndefined(() => Uint8Array.fromBase64(fields.get("value")));
+    if (value === undefined) throw invalid("value must be in base64");
+    return { mount: fields.get("mount"), backendUuid: fields.get("backend_uuid"), key: fields.get("key"), value };
+  },
 });
 
 export const SECRET_ID_FORM: ItemForm<"secret-ids"> = formOf({

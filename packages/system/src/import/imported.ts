@@ -25,6 +25,7 @@ import {
   CUBBYHOLE_FORM,
   type ItemForm,
   LEASE_FORM,
+  PLUGIN_ROW_FORM,
   SECRET_ID_FORM,
   TOKEN_FORM,
 } from "./imported-fields.ts";
@@ -52,6 +53,7 @@ const FORMS: { readonly [K in KindName]: ItemForm<K> } = {
   cubbyholes: CUBBYHOLE_FORM,
   leases: LEASE_FORM,
   "secret-ids": SECRET_ID_FORM,
+  "plugin-rows": PLUGIN_ROW_FORM,
 };
 
 export function importedItemPaths(services: ImportServices): readonly SystemPath[] {
@@ -61,6 +63,7 @@ export function importedItemPaths(services: ImportServices): readonly SystemPath
     itemsPath(services, "cubbyholes"),
     itemsPath(services, "leases"),
     itemsPath(services, "secret-ids"),
+    itemsPath(services, "plugin-rows"),
     ledgerPath(services),
     endPath(services),
   ];

@@ -69,7 +69,7 @@ class ExportScope {
     const [isCopied, noun] = [EXPORTED_TYPES.includes(type), category === "auth" ? "auth method" : "engine"];
     const reason = backend
       ? `Strongroom has this ${noun}, but an export does not copy it. An import from this server does`
-      : `Strongroom has no ${noun} of this type`;
+      : `Strongroom has no such ${noun} built in, and an export cannot read the data of a plugin. A backup or a complete move brings it`;
     if (isCopied) this.mounts.push(path);
     else this.leftOut.push({ what: `${path} (${type})`, names: [], reason });
     const others = backend && kindsIn(backend).filter((kind) => (isCopied ? kind.isOptional : kind.path.endsWith("/")));

@@ -17,6 +17,7 @@ import type { Item } from "./kind.ts";
 import type { Affected } from "./other-effects.ts";
 import type { ImportOutcome } from "./outcome.ts";
 import type { ImportPlan } from "./plan.ts";
+import { programData, programLine } from "./plugin-uses.ts";
 import { command, isSet } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 
@@ -238,13 +239,15 @@ function sharedSections(plan: ImportPlan, outcome: ImportOutcome, doubts = {}) {
     ...effects.data,
     ...lists,
     administrator: plan.administrators.notices,
+    plugins: plan.programs.map(programData),
     ...Object.fromEntries(objects),
   };
   const text = (max?: number): string =>
+    listed("Programs of plugins", plan.programs.map(programLine), ALL) +
     listed(STILL_HERE, removed.map(deletionLine), max) +
     listed("Not compared", reasonLines(uncompared), max) +
     listed("Noted, and no gap", reasonLines(noted), max);
-  const remarks = { "not compared": uncompared.size, noted: noted.size };
+  const remarks = { "not compared": uncompared.size, noted: noted.size, "programs of plugins": plan.programs.length };
   return {
     withheld,
     kept: reasons(run, copier, "different"),

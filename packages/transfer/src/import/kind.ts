@@ -135,6 +135,17 @@ export interface Item extends Place {
   readonly lost?: readonly string[];
   /** Why Strongroom cannot take the object under its name, with the remedy. */
   readonly refusal?: string;
+  /** Present for a mount or a database connection that needs a plugin here. */
+  readonly plugin?: PluginUse;
+}
+
+export interface PluginUse {
+  /** Why it cannot move, with the remedy. The other members are absent then. */
+  readonly obstacle?: string;
+  /** The version of the plugin's registration at the destination. */
+  readonly version?: string;
+  /** The mount's `backend_aware_uuid` at the source. */
+  readonly backendUuid?: string;
 }
 
 export interface Write {
@@ -156,6 +167,10 @@ export function sourceOf(
   { mount }: Pick<Place, "mount">,
 ): string {
   return `${clusterId}/${source.inNamespace ? `${source.namespace}/` : ""}${mount}`;
+}
+
+export function isConnection({ kind, body }: Item): boolean {
+  return kind.path === "config/" && "plugin_name" in body;
 }
 
 /** Returns the names of the secrets that an operator must enter again. */

@@ -104,9 +104,11 @@ function connectionDetails(details: Body): Body {
   };
 }
 
+const OF_PLUGINS = ["plugin_version", "running_plugin_version", "hidden_details"];
+
 const DATABASE: Particulars = {
   "config/": {
-    computed: [...ROOT_ROTATION, "plugin_version", "running_plugin_version", "verify_connection", "keys_to_enter"],
+    computed: [...ROOT_ROTATION, ...OF_PLUGINS, "verify_connection", "keys_to_enter"],
     body: ({ connection_details: details, root_credentials_rotate_statements: statements, ...data }) => ({
       ...data,
       ...connectionDetails((details ?? {}) as Body),

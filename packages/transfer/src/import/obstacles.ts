@@ -4,11 +4,9 @@ import type { Counterparts } from "./counterparts.ts";
 import type { ImportRun } from "./import-run.ts";
 import { mountPathOf } from "./inventory.ts";
 import type { Item } from "./kind.ts";
-import { backendOfMount } from "./mount-kinds.ts";
-import { MOUNTS, POLICY } from "./system-kinds.ts";
+import { POLICY } from "./system-kinds.ts";
 
 export class Obstacles {
-  readonly #run: ImportRun;
   readonly #counterparts: Counterparts;
   readonly #results: ReadonlyMap<string, Result>;
   readonly #mounts = new Map<string, Item>();
@@ -16,7 +14,6 @@ export class Obstacles {
   readonly #waiting = new Map<string, string>();
 
   constructor(run: ImportRun, counterparts: Counterparts, results: ReadonlyMap<string, Result>) {
-    this.#run = run;
     this.#counterparts = counterparts;
     this.#results = results;
     for (const item of run.from.items.values()) {
@@ -37,9 +34,7 @@ export class Obstacles {
   /** Returns the reason for which the object is left out. `isJoined`: the snapshot has its secrets. */
   of(item: Item, { lacksReference, isJoined }: Record<"isJoined" | "lacksReference", boolean>): string | undefined {
     const { kind, body } = item;
-    const type = String(body["type"]);
-    if (kind.stage === "mount" && type !== "token" && backendOfMount(this.#run.catalogue, item) === undefined)
-      return `Strongroom has no ${kind === MOUNTS ? "engine" : "auth method"} of the type ${type}`;
+    if (item.plugin?.obstacle !== undefined) return item.plugin.obstacle;
     const mount = this.mountOf(item);
     if (mount !== undefined && !this.#hasArrived(mount)) return "Its mount did not arrive";
     if (kind !== POLICY && lacksReference) return "It refers to an object that did not arrive";

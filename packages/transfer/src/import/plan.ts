@@ -23,6 +23,7 @@ import { strings } from "./kind.ts";
 import { checkNames, dropLeftovers } from "./leftovers.ts";
 import { planGuard, planRoom } from "./make-room.ts";
 import { type Affected, otherEffects } from "./other-effects.ts";
+import { markPluginUses, type NeededProgram } from "./plugin-uses.ts";
 import { ImportRecord } from "./record.ts";
 import { resumeRehearsal } from "./rehearsal.ts";
 import type { Room } from "./room.ts";
@@ -61,6 +62,8 @@ export interface ImportPlan {
   readonly accepted: readonly string[];
   /** What refers to nothing at the source, by path. */
   readonly leftovers: ReadonlyMap<string, string>;
+  /** The programs of the plugins that a complete move needs. */
+  readonly programs: readonly NeededProgram[];
   readonly complete: Complete | undefined;
   /** What changes for the destination's own administrators before the first copy. */
   readonly administrators: Room;
@@ -82,6 +85,7 @@ export async function planImport(
   const isVault = !addsOnly && !(await source.isStrongroom());
   if (isVault) checkNames(from);
   const leftovers = addsOnly ? new Map() : dropLeftovers(from, isVault);
+  const programs = await markPluginUses(from, { target, catalogue, snapshot: options.complete?.snapshot });
   const record = new ImportRecord(addsOnly ? undefined : target, name);
   await record.read();
   if (options.keepIds) record.keepIds();
@@ -124,6 +128,7 @@ export async function planImport(
     affected,
     accepted,
     leftovers,
+    programs,
     complete,
     administrators,
   };

@@ -89,7 +89,7 @@ async function writeMount({ target, item, body, found, keptId }: Write): Promise
 }
 
 /** Returns the request that creates a mount. */
-export function newMount({ body }: Item): Body {
+export function newMount({ body, plugin }: Item): Body {
   const own = ownOfMount(body);
   const named = [
     ...LIFETIMES.filter((name) => isSet(own[name])),
@@ -97,7 +97,12 @@ export function newMount({ body }: Item): Body {
   ];
   const inherited = tuningFor(body, [...named, ...differences(standardFor(body), pick(body, INHERITED))]);
   const config = { ...pick(body, otherSettings(pick(body, TUNING), [])), ...inherited };
-  return { ...pick(body, ["type", "description", "local", "seal_wrap"]), options: body["options"] ?? {}, config };
+  return {
+    ...pick(body, ["type", "description", "local", "seal_wrap"]),
+    options: body["options"] ?? {},
+    config,
+    ...(plugin && { plugin_version: plugin.version, imported_backend_uuid: plugin.backendUuid }),
+  };
 }
 
 export const MOUNTS: Kind = mounts("mounts", "mounts/");

@@ -18,6 +18,7 @@ import { proveSecrets } from "./kv-proof.ts";
 import { isAtIndex, laterChanges } from "./later-changes.ts";
 import { copyMemberships } from "./memberships.ts";
 import { gapsOf, proofLines } from "./mount-report.ts";
+import { pluginNotes, withPluginTypes } from "./plugin-rows.ts";
 import type { RowContext } from "./row-importer.ts";
 import { ROW_IMPORTERS } from "./row-importers.ts";
 import { SnapshotSource } from "./snapshot-source.ts";
@@ -57,7 +58,7 @@ export function checkSnapshot(
       "The snapshot is older than the one that an earlier import has used, and would undo what the source has done since. Save a new one.",
     );
   }
-  const snapshot = withSameMounts(options.snapshot, from, isEverything);
+  const snapshot = withPluginTypes(withSameMounts(options.snapshot, from, isEverything), mountItems(from));
   const rootTokens = options.rootTokens === "as-before" ? record.bringsRootTokens : options.rootTokens;
   return {
     ...options,
@@ -148,6 +149,7 @@ export class CompleteImport {
     const mounts = plan.mounts.filter(({ mount }) => copier.results.get(mountItemPath(mount))?.state !== "failed");
     await proveSecrets(this.#context, { source: this.#complete.secrets, plan: { ...plan, mounts }, outcome });
     this.#countSettings();
+    for (const note of pluginNotes(run.from.items.values())) tally({ path: "sys/" }).notes.add(note);
     for (const mount of snapshot.mounts.filter((each) => this.#arrivals.isSelected(each))) {
       if (hasArrived(mount)) countUnknownRows(mount, ROW_IMPORTERS, tally(mount));
       else tally(mount).left("rows", "the mount did not arrive", mount.rows.count());

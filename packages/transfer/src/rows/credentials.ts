@@ -9,6 +9,7 @@ import { noteBatchTokens } from "./batch-tokens.ts";
 import { copyCubbyholes } from "./cubbyholes.ts";
 import { copyLeases, readLeases } from "./leases.ts";
 import { Ledger } from "./ledger.ts";
+import { PLUGIN_TYPES } from "./plugin-rows.ts";
 import type { RowContext, RowImporter } from "./row-importer.ts";
 import { copySecretIds } from "./secret-ids.ts";
 import type { Tally } from "./tally.ts";
@@ -20,6 +21,7 @@ export const CREDENTIALS: RowImporter = {
   understands: {
     // `-only` may select any mount with tokens or leases by itself.
     ...Object.fromEntries(CATALOGUE.map(({ category, type }) => [category === "auth" ? `auth/${type}` : type, []])),
+    ...Object.fromEntries(PLUGIN_TYPES.map((type) => [type, []])),
     "auth/token": ["id/", "accessor/", "parent/", "roles/", "salt"],
     "auth/approle": ["secret_id/", "secret_id_local/", "accessor/", "accessor_local/"],
     system: ["expire/"],

@@ -7,6 +7,7 @@ import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { count, digestOf, type Ledger, type Moved } from "./ledger.ts";
 import { leaseTimes } from "./old-tokens.ts";
+import { isOfPlugin } from "./plugin-rows.ts";
 import type { CredentialContext, TokenDecision } from "./token-decisions.ts";
 
 const WHAT = "leases";
@@ -45,7 +46,7 @@ export function readLeases(context: CredentialContext, ledger: Ledger): readonly
         ledger.keep(name);
         if (state === "failed") context.tally(mount).gap(WHAT, mount.path, "their mount did not arrive");
       } else {
-        const lease = { name, id, mount, read: () => (rows.get(id) as Row).roundedJson() };
+        const lease = { name, id, mount, read: () => readLease(mount, rows.get(id) as Row) };
         try {
           const entry = row.roundedJson();
           const account = mount.type.endsWith("ldap") ? internalOf(entry).text("service_account_name") : "";
@@ -94,6 +95,8 @@ export async function copyLeases(
       expire_time: Math.min(times.expire_time, Math.max(limitMs, times.issue_time)),
       renewable: !isOfBatch && entry.object("secret").body["renewable"] === true,
       internal_data: dataOf(mount, entry),
+      // A plugin gets the data of its response back with a renewal or a revocation.
+      ...(isOfPlugin(mount) && { response_data: entry.object("data").body }),
     };
     const moved: Moved = {
       name,
@@ -117,6 +120,11 @@ export async function copyLeases(
     bar.add();
   });
   bar.end();
+}
+
+/** The data of a plugin may have numbers of any size. */
+function readLease(mount: SnapshotMount, row: Row): StoredJson {
+  return isOfPlugin(mount) ? row.json() : row.roundedJson();
 }
 
 function internalOf(lease: StoredJson): StoredJson {

@@ -62,6 +62,17 @@ export function bodyOf({ store, hash }: OldToken): TokenBody {
   return parse(store, store.rows.folder("id/").get(hash) as Row).body;
 }
 
+/** Returns the members that the token of a plugin's login needs for a renewal. Its numbers stay exact. */
+export function pluginMembersOf({ store, hash, path }: OldToken): Body {
+  const auth = leaseOf(store.namespace, path, hash)?.json().object("auth");
+  if (auth === undefined) return {};
+  const lifetimes = { ttl: auth.seconds("lease"), max_ttl: auth.seconds("max_ttl"), period: auth.seconds("period") };
+  return {
+    internal_data: auth.object("internal_data").body,
+    plugin_grant: { alias_name: auth.object("alias").text("name"), ...lifetimes },
+  };
+}
+
 /** Returns the times of a lease, as the endpoints take them. */
 export function leaseTimes(
   lease: StoredJson | undefined,
@@ -85,7 +96,7 @@ function parse(
     entry.texts("policies"),
   ];
   if (id === "" || accessor === "") throw new RowError("it has no id or no accessor");
-  const lease = leaseOf(store.namespace, path, row.path);
+  const lease = leaseOf(store.namespace, path, row.path)?.roundedJson();
   const auth = lease?.object("auth");
   const [times, meta, internal] = [leaseTimes(lease), entry.textMap("meta"), auth?.object("internal_data").body ?? {}];
   // Vault before 0.7 has written some members under their names in Go.
@@ -133,7 +144,7 @@ function parse(
   return { id, token, body };
 }
 
-function leaseOf({ rows, id }: SnapshotNamespace, path: string, hash: string): StoredJson | undefined {
+function leaseOf({ rows, id }: SnapshotNamespace, path: string, hash: string): Row | undefined {
   const name = ["sys/expire/id", ...path.split("/").filter((segment) => segment !== ""), hash].join("/");
-  return (rows.get(id === "root" ? name : `${name}.${id}`) ?? rows.get(name))?.roundedJson();
+  return rows.get(id === "root" ? name : `${name}.${id}`) ?? rows.get(name);
 }

@@ -10,6 +10,7 @@ import { FORMER_ACCOUNTS, LIBRARY_ROWS } from "./library-sets.ts";
 import { MFA_ROWS } from "./mfa.ts";
 import { OIDC_ROWS } from "./oidc.ts";
 import { PKI_ROWS } from "./pki-keys.ts";
+import { PLUGIN_ROWS } from "./plugin-rows.ts";
 import { RABBITMQ_ROWS } from "./rabbitmq-connection.ts";
 import { REVOCATION_LIST_ROWS } from "./revocation-lists.ts";
 import type { RowImporter } from "./row-importer.ts";
@@ -39,6 +40,7 @@ export const ROW_IMPORTERS: readonly RowImporter[] = [
   CLOUD_ROWS,
   AUDIT_NAMES,
   AUDIT_ROWS,
+  PLUGIN_ROWS,
 
   // Tokens and what belongs to them.
   CREDENTIALS,

@@ -1,6 +1,6 @@
 /** The secrets with which engines and auth methods call other systems: passwords, keys and tokens in their settings. */
 import { unescape as percentDecoded } from "node:querystring";
-import { type Body, type Item, secretsOf } from "../import/kind.ts";
+import { type Body, type Item, secretsOf, without } from "../import/kind.ts";
 import { differences } from "../import/settings.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { joining, NOT_IN_SNAPSHOT } from "./joins.ts";
@@ -81,6 +81,16 @@ const joinConnection: Joiner = (item, mount) => {
   if (row === undefined) return NOT_IN_SNAPSHOT;
   const details = row.object("connection_details");
   const textOf = (name: string): string => (details.has(name) ? String(details.body[name]) : "");
+  const pending = pendingRootPassword(mount, { name: item.name, password: textOf("password") });
+  if (item.plugin !== undefined) {
+    if (row.text("plugin_name") !== item.body["plugin_name"]) return NOT_IN_SNAPSHOT;
+    // Only the plugin knows which of its settings are secret, so all come from the snapshot, and none is compared.
+    const settings = without(details.body, ["backend"]);
+    return {
+      secrets: { ...settings, plugin_version: item.plugin.version, pending_password: pending },
+      supersedes: [...Object.keys(settings), "tls"],
+    };
+  }
   const [url, shownUrl] = [textOf("connection_url"), (item.body["connection_url"] ?? "") as string];
   const [before = "", after] = percentDecoded(shownUrl).split(/:(?:\*{5}|x{5})@/);
   // A read hides a password in the URL, and may encode the rest anew. The stored text is the one that works.
@@ -92,7 +102,6 @@ const joinConnection: Joiner = (item, mount) => {
   if (!isSameUrl || differences(item.body, { ...owner, plugin_name: row.text("plugin_name") }).length > 0)
     return NOT_IN_SNAPSHOT;
   const secrets = Object.fromEntries(CONNECTION_SECRETS.map((name) => [name, textOf(name)]));
-  const pending = pendingRootPassword(mount, { name: item.name, password: textOf("password") });
   return {
     secrets: { ...needed(item, secrets), ...stored, pending_password: pending },
     supersedes: Object.keys(stored),

@@ -1,7 +1,8 @@
 /** Imports the service tokens, a level of their trees at a time. */
 
 import { count, digestOf, type Ledger, type Moved, type Outcome } from "./ledger.ts";
-import { bodyOf } from "./old-tokens.ts";
+import { bodyOf, pluginMembersOf } from "./old-tokens.ts";
+import { isOfPlugin } from "./plugin-rows.ts";
 import type { RowContext } from "./row-importer.ts";
 import { type TokenDecision, UNSELECTED } from "./token-decisions.ts";
 
@@ -81,7 +82,7 @@ function itemOf(
     namespace: token.store.namespace.path,
     digest: digestOf(token.digest, relations, limitMs),
     body() {
-      const body = bodyOf(token);
+      const body = { ...bodyOf(token), ...(isOfPlugin(decision.mount) && pluginMembersOf(token)) };
       if (!Number.isFinite(limitMs)) return { ...body, ...relations };
       const longest = Math.max(1, Math.floor((limitMs - body.issue_time) / 1000));
       const limits = {

@@ -1,6 +1,7 @@
 /** Counts the rows that no importer knows, by kind. The format is no public interface, so any release may add some. */
 
 import type { Folder } from "../snapshot/folder.ts";
+import { CATALOG_ROWS } from "../snapshot/plugin-catalog.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import type { RowImporter } from "./row-importer.ts";
 import { SETTINGS_ROWS } from "./settings-rows.ts";
@@ -28,9 +29,8 @@ const KEY_ROWS = ["keyring", "canary-keyring", "master", "root-key", "upgrade/",
 const CLUSTER_ROWS = ["cluster/", "raft/", "leader/", "lock", "initialize-lock", "versions/", "namespaces/"];
 const TOP_FOLDERS = ["logical/", "sys/", "auth/", "core/", "audit/", "namespaces/"];
 const LOCKOUTS = "login/lockedUsers/";
-const PLUGINS = "plugin-catalog/";
 /** The rows below `core/` that describe the old server itself, or that come through its API. */
-const CORE_ROWS = [...TABLES, ...SEAL_ROWS, ...KEY_ROWS, ...CLUSTER_ROWS, LOCKOUTS, PLUGINS];
+const CORE_ROWS = [...TABLES, ...SEAL_ROWS, ...KEY_ROWS, ...CLUSTER_ROWS, LOCKOUTS, CATALOG_ROWS];
 
 /** Reports each unknown kind of row in the mount as a gap. */
 export function countUnknownRows(mount: SnapshotMount, importers: readonly RowImporter[], tally: Tally): void {
@@ -43,8 +43,8 @@ export function countUnknownRows(mount: SnapshotMount, importers: readonly RowIm
   const lockouts = core.folder(LOCKOUTS).count();
   tally.left("lockouts", "failed logins are counted anew here", lockouts);
   if (lockouts > 0) tally.notes.add("Lockouts do not move: a user whom the source has locked out can log in here.");
-  for (const { path } of core.folder(PLUGINS).all())
-    tally.left("registered plugins", `Strongroom does not run the plugin ${path}`);
+  for (const { path } of core.folder(CATALOG_ROWS).all())
+    tally.left("registered plugins", `only an operator registers a plugin here, such as ${path}`);
   const reason = "Strongroom does not know this kind of row, which is of the old server and of no mount";
   for (const kind of unknownKinds(core, CORE_ROWS)) tally.left(`rows core/${kind}`, reason);
   for (const kind of unknownKinds(mount.namespace.rows, TOP_FOLDERS)) tally.left(`rows ${kind}`, reason);
