@@ -146,6 +146,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"move/cubbyholes","operations":["update"],"effects":{"update":{"class":"credential"}}},
     {"pattern":"move/leases","operations":["update"],"effects":{"update":{"class":"credential"}}},
     {"pattern":"move/secret-ids","operations":["update"],"effects":{"update":{"class":"credential"}}},
+    {"pattern":"move/plugin-rows","operations":["update"],"effects":{"update":{"class":"credential"}}},
     {"pattern":"move/ledger","operations":["update"]},
     {"pattern":"move/end","operations":["update"],"effects":{"update":{"class":"revocation"}}},
     {"pattern":"import-record-stamp","operations":["update"]},
