@@ -6,13 +6,14 @@ import {
   invalid,
   type PluginAnswer,
   type PluginEntry,
+  type PluginFailure,
   type PluginInstance,
   type PluginMount,
   type PluginRequest,
   type PluginRows,
 } from "@strongroom/logical";
 import { PluginRuntime, pluginBackends } from "@strongroom/plugins";
-import { MetricsRegistry, silentLogger } from "@strongroom/runtime";
+import { type Logger, MetricsRegistry, silentLogger } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { installPlugins, readJournal } from "./programs.ts";
@@ -22,6 +23,8 @@ const PATIENT = { timeout: LIMIT_MS };
 const directory = mkdtempSync(join(tmpdir(), "plugins-"));
 const journal = join(directory, "journal");
 let sha256: string;
+/** The lines that plugins have logged. */
+let logged: unknown[];
 let runtime: PluginRuntime;
 let backends: ReturnType<typeof pluginBackends>;
 
@@ -32,7 +35,10 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 beforeEach(() => {
   const world = { clock: nodeClock, timers: nodeTimers, random: nodeRandom, entropy: nodeEntropy };
-  runtime = new PluginRuntime({ ...world, logger: silentLogger, metrics: new MetricsRegistry(), directory });
+  logged = [];
+  const keep: Logger["info"] = (_message, fields) => void logged.push(fields?.["output"]);
+  const logger: Logger = { ...silentLogger, info: keep, error: keep, child: () => logger };
+  runtime = new PluginRuntime({ ...world, logger, metrics: new MetricsRegistry(), directory });
   backends = pluginBackends(runtime);
 });
 afterEach(async () => {
@@ -146,6 +152,16 @@ describe("an instance of a plugin", { timeout: 120_000 }, () => {
     });
     expect(await engine.call({ kind: "periodic" }, LIMIT_MS)).toEqual({ kind: "empty" });
     expect(events()).toContain("periodic");
+  });
+
+  it("removes the secrets of a request from its error and from the log", async () => {
+    const engine = await start();
+    const { message } = (await ask(engine, "update fault/leak", { password: 'open "sesame"' })) as PluginFailure;
+    expect(message).toBe('syntax error near "[redacted]"');
+    await vi.waitFor(() => expect(logged).toContain("the statement failed with [redacted]"), PATIENT);
+    expect(logged.join()).not.toContain("sesame");
+    await ask(engine, "update fault/leak", { password: "guessed" });
+    expect(await ask(engine, "update fault/guessed")).toMatchObject({ message: expect.stringContaining("guessed") });
   });
 
   it("renews and revokes a lease from what the core has stored", async () => {

@@ -3,9 +3,11 @@ import type { PluginAnswer, PluginCall, PluginMount, PluginPaths } from "@strong
 import { Backend, Events, Observations, Storage, SystemView } from "@strongroom/proto/plugins";
 import { asError, type Logger, LogicalError, randomUuid } from "@strongroom/runtime";
 import { routesOf } from "../process/callback-server.ts";
+import { withoutSecrets } from "../process/known-secrets.ts";
 import type { PluginProcess } from "../process/plugin-process.ts";
 import type { PluginRuntime } from "../process/plugin-runtime.ts";
 import { answerOf, existenceOf } from "./answer.ts";
+import { secretsIn } from "./call-secrets.ts";
 import { MountStorage } from "./mount-storage.ts";
 import { ERROR_TYPE } from "./refusal.ts";
 import { requestOf } from "./request.ts";
@@ -14,6 +16,8 @@ import { systemView } from "./system-view.ts";
 /** A plugin may convert all of its rows while it is set up. */
 const SETUP_MS = 60_000;
 const CLEANUP_MS = 3000;
+/** Clients without a token send secrets too, so those of a call are kept only briefly. */
+const SECRET_LINGER_MS = 2000;
 const MAX_REASON_LENGTH = 1000;
 const MAX_SPECIAL_PATHS = 1024;
 const MAX_PATTERN_LENGTH = 1024;
@@ -88,10 +92,19 @@ export class Session {
     request.mountType = type;
     request.mountAccessor = accessor;
     const options = { multiplexId: this.#multiplexId, timeoutMs };
-    if (call.kind === "exists") {
-      return existenceOf(await this.process.call(Backend.method.handleExistenceCheck, { request }, options));
+    const secrets = [request.data, request.secret?.internalData, request.auth?.internalData].flatMap(secretsIn);
+    const releases = secrets.map((secret) => this.process.secrets.add(secret, SECRET_LINGER_MS));
+    try {
+      const answer =
+        call.kind === "exists"
+          ? existenceOf(await this.process.call(Backend.method.handleExistenceCheck, { request }, options))
+          : answerOf(call, await this.process.call(Backend.method.handleRequest, { request }, options), kind);
+      // An error also reaches the audit records and the log. With the secrets of other calls removed too, a client could
+      // test its guesses of them.
+      return answer.kind === "error" ? { ...answer, message: withoutSecrets(answer.message, secrets) } : answer;
+    } finally {
+      for (const release of releases) release();
     }
-    return answerOf(call, await this.process.call(Backend.method.handleRequest, { request }, options), kind);
   }
 
   close(): Promise<void> {

@@ -19,14 +19,14 @@ export class KnownSecrets {
   }
 
   /** The secret stays known until shortly after the returned function is called. */
-  add(secret: string): () => void {
+  add(secret: string, lingerMs: number = LINGER_MS): () => void {
     const forms = formsOf(secret);
     for (const form of forms) this.#count(form, 1);
     let isReleased = false;
     return () => {
       if (isReleased || this.#isClosed) return;
       isReleased = true;
-      const cancel: Cancel = this.#timers.after(LINGER_MS, () => {
+      const cancel: Cancel = this.#timers.after(lingerMs, () => {
         this.#lingering.delete(cancel);
         for (const form of forms) this.#count(form, -1);
       });
@@ -40,22 +40,8 @@ export class KnownSecrets {
     for (const cancel of this.#lingering) cancel();
   }
 
-  /** Replaces each stretch that secrets cover. They may overlap, so replacing one after the other could leave a part. */
   redact(text: string): string {
-    const covered = new Uint8Array(text.length);
-    for (const secret of this.#texts.keys()) {
-      for (let at = text.indexOf(secret); at >= 0; at = text.indexOf(secret, at + 1)) {
-        covered.fill(1, at, at + secret.length);
-      }
-    }
-    let redacted = "";
-    let from = 0;
-    for (let start = covered.indexOf(1); start >= 0; start = covered.indexOf(1, from)) {
-      redacted += text.slice(from, start) + HIDDEN;
-      from = covered.indexOf(0, start);
-      if (from < 0) return redacted;
-    }
-    return redacted + text.slice(from);
+    return withoutForms(text, this.#texts.keys());
   }
 
   /** Redacts a text of the plugin, and shortens it to one line without control characters. */
@@ -69,6 +55,32 @@ export class KnownSecrets {
     if (holders > 0) this.#texts.set(text, holders);
     else this.#texts.delete(text);
   }
+}
+
+/** Removes only these secrets from a text. */
+export function withoutSecrets(text: string, secrets: readonly string[]): string {
+  return withoutForms(
+    text,
+    secrets.flatMap((secret) => [...formsOf(secret)]),
+  );
+}
+
+/** Replaces each stretch that secrets cover. They may overlap, so replacing one after the other could leave a part. */
+function withoutForms(text: string, forms: Iterable<string>): string {
+  const covered = new Uint8Array(text.length);
+  for (const secret of forms) {
+    for (let at = text.indexOf(secret); at >= 0; at = text.indexOf(secret, at + 1)) {
+      covered.fill(1, at, at + secret.length);
+    }
+  }
+  let redacted = "";
+  let from = 0;
+  for (let start = covered.indexOf(1); start >= 0; start = covered.indexOf(1, from)) {
+    redacted += text.slice(from, start) + HIDDEN;
+    from = covered.indexOf(0, start);
+    if (from < 0) return redacted;
+  }
+  return redacted + text.slice(from);
 }
 
 /** Returns the ways in which a program in Go prints a text: as it is, quoted, in JSON and in a URL. */
