@@ -45,11 +45,16 @@ export async function grantAnswer(
   // Such a response needs nothing of the transaction, which has ended.
   if (!stores && state.once === undefined) return resultOf(grant({ ...attempt, mode: "read" }, admitted, response));
   state.tookEffect = true;
+  const stored = {
+    ...answered,
+    wrapTtlSeconds,
+    ...(wrapTtlSeconds !== undefined && { response: wrappable(response) }),
+  };
   try {
     if (lease !== undefined && (isLoginMount || bearer === undefined)) throw invalidAnswer("a lease");
     for (;;) {
       const outcome = await settlingCommands(services, state).write((tx) =>
-        store(again(attempt, tx), admitted, target, { ...answered, wrapTtlSeconds }),
+        store(again(attempt, tx), admitted, target, stored),
       );
       if (outcome.kind !== "restart" || outcome.reason !== "needs-second-factor") return resultOf(outcome);
       await askSecondFactor(services, state, outcome.question);
@@ -58,6 +63,15 @@ export async function grantAnswer(
     if (lease !== undefined) await revokeUnleased(attempt, target, lease);
     throw error;
   }
+}
+
+/** A plugin's body without an envelope may be a secret. It gets an envelope, with the members in which the plugin has sent it. */
+function wrappable(response: LogicalResponse): LogicalResponse {
+  if (response.kind !== "raw" || response.body.length === 0) return response;
+  const { status = 200, contentType = "", body } = response;
+  if (status >= 300) return response;
+  const data = { http_status_code: status, http_content_type: contentType, http_raw_body: body.toBase64() };
+  return { kind: "data", data };
 }
 
 function again(attempt: Attempt, tx: Transaction): Attempt {
