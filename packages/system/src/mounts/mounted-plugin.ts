@@ -20,6 +20,12 @@ type Services = Pick<CoreServices, "mounts" | "namespaceKeys">;
 
 const SERVED_BY_CORE = [SYSTEM_MOUNT, TOKEN_MOUNT, IDENTITY_MOUNT, CUBBYHOLE_MOUNT].map(({ type }) => type);
 
+const USES = [
+  ["secret", "mount it with `secrets enable`"],
+  ["auth", "mount it with `auth enable`"],
+  ["database", "name it as plugin_name of a connection of the database engine"],
+] as const;
+
 export interface PluginWish {
   readonly category: MountCategory;
   readonly name: string;
@@ -48,7 +54,10 @@ export function choosePlugin(services: Services, context: SystemContext, wish: P
   const program = isSelected
     ? requirePlugin(services, tx, wish)
     : findPlugin(services.namespaceKeys, tx, category, name);
-  if (program === undefined) return undefined;
+  if (program === undefined) {
+    if (!services.mounts.isBuiltIn(category, name)) refuseOtherType(services, tx, name);
+    return undefined;
+  }
   if (!isSelected && !program.isPinned && services.mounts.isBuiltIn(category, name)) return undefined;
   const running = { version: program.version, sha256: program.sha256, paths: presumedPaths(category) };
   const plugin = { name, version: program.version, backendUuid: importedUuid ?? randomUuid(entropy), running };
@@ -79,6 +88,14 @@ export function withPluginVersion(services: Services, tx: Transaction, entry: Mo
   const category = isAuthMount(entry) ? "auth" : "secret";
   const program = requirePlugin(services, tx, { category, name: plugin.name, version });
   return { ...entry, plugin: { ...plugin, version: program.version } };
+}
+
+/** Throws `LogicalError` if the name is that of a plugin of another type. */
+function refuseOtherType({ namespaceKeys }: Services, tx: Transaction, name: string): void {
+  for (const [type, use] of USES) {
+    if (findPlugin(namespaceKeys, tx, type, name) === undefined) continue;
+    throw refused(`the plugin ${name} is registered with the type ${type}: ${use}`);
+  }
 }
 
 function requirePlugin(

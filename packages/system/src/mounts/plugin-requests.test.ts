@@ -2,15 +2,16 @@ import type { PluginAnswer } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
-import { type MemoryPlugins, pluginScene } from "../testing/memory-plugins.ts";
+import { type MemoryPlugins, type PluginScene, pluginScene } from "../testing/memory-plugins.ts";
 import { setApprovers } from "../testing/scenes/approvals.ts";
 import { addTenant } from "../testing/scenes/tenants.ts";
 import { bodyOf, type CallOptions, wrapOf } from "../testing/test-node.ts";
 
 let cluster: MemoryCluster;
 let plugins: MemoryPlugins;
+let register: PluginScene["register"];
 beforeEach(async () => {
-  ({ cluster, plugins } = await pluginScene());
+  ({ cluster, plugins, register } = await pluginScene());
 });
 
 async function lease(options?: CallOptions): Promise<string> {
@@ -40,6 +41,15 @@ function afterNextRequest(meanwhile: () => unknown): void {
 function answerRequests(answer: PluginAnswer): void {
   plugins.intercept = async (call, usual) => (call.kind === "request" ? answer : usual());
 }
+
+describe("a mount with a plugin of another type", () => {
+  it("is refused with the type that the plugin has", async () => {
+    await register("database/oracle");
+    expect(await cluster.code("update", "sys/mounts/oracle", { body: { type: "oracle" } })).toContain(
+      "the plugin oracle is registered with the type database",
+    );
+  });
+});
 
 describe("a request to a plugin", () => {
   it("is served by the one instance, whichever node gets it", async () => {
@@ -149,6 +159,19 @@ describe("a request to a plugin", () => {
     expect(unwrapped.kind === "raw" && fromUtf8(unwrapped.body)).toMatch(/vendor\/creds\/app.*user-1/);
     answerRequests({ kind: "data", data: '{"a":1}', wrapTtlSeconds: 30 });
     expect(wrapOf(await cluster.call("read", "vendor/echo")).ttlSeconds).toBe(30);
+  });
+
+  it("is wrapped also if its body has no envelope", async () => {
+    const body = Buffer.from("a private key").toString("base64");
+    answerRequests({ kind: "raw", status: 200, contentType: "text/plain", body });
+    const { token } = wrapOf(await cluster.call("read", "vendor/echo", { wrapTtlSeconds: 60 }));
+    const unwrapped = await cluster.call("update", "sys/wrapping/unwrap", { body: { token } });
+    expect(unwrapped.kind === "raw" && JSON.parse(fromUtf8(unwrapped.body)).data).toEqual({
+      http_status_code: 200,
+      http_content_type: "text/plain",
+      http_raw_body: body,
+    });
+    expect(await cluster.call("read", "vendor/echo")).toMatchObject({ kind: "raw", contentType: "text/plain" });
   });
 
   it("is made once for an idempotency key, also if its answer is lost", async () => {
