@@ -30,7 +30,7 @@ interface Extent {
 }
 
 type Change = Omit<AclChange, "path">;
-type Resolve = (path: string) => Pick<AclQuery, "path" | "canonicalPath" | "spelling">;
+type Resolve = (path: string) => Pick<AclQuery, "path" | "canonicalPath" | "spelling" | "possibleSpelling">;
 
 /**
  * Returns the changes, sorted by path. Only one pattern applies to a path, so a decision changes only where a changed
@@ -83,7 +83,9 @@ function changeAt(
   known: Conditions,
 ): Change | undefined {
   const granted = (acl: CompiledAcl): readonly string[] =>
-    acl.capabilities(asked.path, asked.canonicalPath, asked.spelling).filter((capability) => capability !== "deny");
+    acl
+      .capabilities(asked.path, asked.canonicalPath, asked.spelling, asked.possibleSpelling)
+      .filter((capability) => capability !== "deny");
   // Without a share, the rules that decide a read also decide the writes.
   const operations = before.hasShares || after.hasShares ? SHARED_OPERATIONS : (["read", "list", "scan"] as const);
   const conditions = (acl: CompiledAcl): string =>

@@ -82,7 +82,7 @@ const ROOT_DECISION: Decision = {
 const HELP_DECISION: Decision = { ...UNRULED, outcome: "allowed", sudo: false, reason: { type: "help" } };
 const NO_RULE_DECISION: Decision = { ...UNRULED, outcome: "denied", sudo: false, reason: { type: "no-rule" } };
 
-type AskedPath = Pick<AclQuery, "path" | "canonicalPath" | "spelling" | "operation">;
+type AskedPath = Pick<AclQuery, "path" | "canonicalPath" | "spelling" | "possibleSpelling" | "operation">;
 
 interface Paths {
   readonly written: string;
@@ -225,20 +225,23 @@ export class CompiledAcl implements Acl {
     return this.#decide(query, (rule, granted) => withParameters(rule, granted, query, parameters));
   }
 
-  capabilities(path: string, canonicalPath: string = path, spelling?: Spelling): readonly string[] {
+  capabilities(
+    path: string,
+    canonicalPath: string = path,
+    spelling?: Spelling,
+    possibleSpelling?: Spelling,
+  ): readonly string[] {
     if (this.root) return ["root"];
+    const asked = { path, canonicalPath, spelling, possibleSpelling };
     const listing = CAPABILITY_BIT.list | CAPABILITY_BIT.scan;
     const maskFor = (operation: AclOperation): CapabilityMask => {
-      const masks = this.deciding({ path, canonicalPath, spelling, operation }, this.prefix, "policies").map(
-        ({ mask }) => mask,
-      );
+      const masks = this.deciding({ ...asked, operation }, this.prefix, "policies").map(({ mask }) => mask);
       return masks.reduce((common, mask) => common & mask, masks[0] ?? 0);
     };
     let mask = (maskFor("read") & ~listing) | (maskFor("list") & listing);
     if (this.#shares !== undefined || this.#ceiling?.hasShares) {
       for (const operation of SHARED_OPERATIONS)
-        if (allGrant(this.deciding({ path, canonicalPath, spelling, operation }), operation))
-          mask |= CAPABILITY_BIT[operation];
+        if (allGrant(this.deciding({ ...asked, operation }), operation)) mask |= CAPABILITY_BIT[operation];
     }
     const granted = capabilitiesOf(mask & ~CAPABILITY_BIT.deny);
     return granted.length === 0 ? ["deny"] : granted;
@@ -292,7 +295,7 @@ export class CompiledAcl implements Acl {
       const denies = denier.deciding(asked, prefix, "policies").filter((rule) => rule.denies);
       if (denies.length > 0) return denies;
     }
-    const own = this.#ownDeciding(asked, prefix, only);
+    const own = this.#inEachReading(asked, prefix, only);
     if (this.#ceiling === undefined) return own;
     if (own.length === 0 || (only === undefined && !allGrant(own, asked.operation))) {
       // A deny is the better reason to report, since no further policy would help.
@@ -301,6 +304,15 @@ export class CompiledAcl implements Acl {
     }
     const limits = this.#ceiling.deciding(asked, prefix, only);
     return limits.length === 0 ? [] : [...limits.filter((rule) => rule.narrows(own)), ...own];
+  }
+
+  #inEachReading(asked: AskedPath, prefix: string, only: "policies" | undefined): readonly MergedRule[] {
+    const { path, operation, possibleSpelling: spelling } = asked;
+    const literal = this.#ownDeciding(asked, prefix, only);
+    if (spelling === undefined || literal.length === 0) return literal;
+    const canonicalPath = respelled(spelling, withoutLeadingSlashes(path));
+    const other = this.#ownDeciding({ path, canonicalPath, spelling, operation }, prefix, only);
+    return [...other.filter((rule) => rule.narrows(literal)), ...literal];
   }
 
   #ownDeciding(asked: AskedPath, prefix: string, only: "policies" | undefined): readonly MergedRule[] {

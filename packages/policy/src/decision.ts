@@ -12,6 +12,8 @@ export interface AclQuery {
   readonly canonicalPath?: string;
   /** Brings the names in the rules into the same form as those in `canonicalPath`. */
   readonly spelling?: Spelling | undefined;
+  /** Set if the endpoint may or may not spell names so. The rules must grant the request in both readings. */
+  readonly possibleSpelling?: Spelling | undefined;
   /** `create` and `update` are distinguished if the path supports it. */
   readonly operation: AclOperation;
   /** True if the endpoint also needs the sudo capability. */
@@ -86,7 +88,12 @@ export interface Acl {
   /** The second stage of a "parameters" decision, for the same query. Returns any other decision unchanged. */
   checkParameters(query: AclQuery, parameters: RequestParameters | undefined): Decision;
   /** The capabilities for `sys/capabilities`, in alphabetical order: `["root"]`, `["deny"]`, or the granted ones. */
-  capabilities(path: string, canonicalPath?: string, spelling?: Spelling): readonly string[];
+  capabilities(
+    path: string,
+    canonicalPath?: string,
+    spelling?: Spelling,
+    possibleSpelling?: Spelling,
+  ): readonly string[];
   /** True if anything except deny is granted on `mountPath` (with its trailing slash) or below it. */
   reaches(mountPath: string): boolean;
 }

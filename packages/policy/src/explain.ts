@@ -42,7 +42,7 @@ export interface Explanation {
 export function explain(acl: CompiledAcl, query: AclQuery, mayRead: boolean): Explanation {
   const decision = acl.check(query);
   const capability = query.operation === "help" ? undefined : NEEDED[query.operation];
-  const granted = acl.capabilities(query.path, query.canonicalPath, query.spelling);
+  const granted = acl.capabilities(query.path, query.canonicalPath, query.spelling, query.possibleSpelling);
   const reason = mayRead ? decision.reason.type : withheld(decision, granted, capability);
   const tellsRules = mayRead && decision.rules.length > 0;
   return {

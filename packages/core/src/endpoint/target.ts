@@ -109,14 +109,28 @@ export function aclPathOf(
   target: Target | undefined,
   path: string,
   storageOf: (mount: Mount) => LogicalStorage,
-): Pick<AclQuery, "path" | "canonicalPath" | "spelling" | "sudo" | "route" | "captures"> {
+): Pick<AclQuery, "path" | "canonicalPath" | "spelling" | "possibleSpelling" | "sudo" | "route" | "captures"> {
   if (target?.match === undefined) return { path };
   const { route, captures } = target.match;
   const sudo =
     route.sudo === true || route.move !== undefined || (target.kind === "system" && target.declared?.access === "sudo");
+  if (target.kind === "engine" && target.engine.entry.plugin !== undefined) {
+    // Many plugins ignore the case of names, and none says so.
+    return {
+      path,
+      sudo,
+      route,
+      captures,
+      possibleSpelling: { prefix: target.engine.entry.path, respell: inLowerCase },
+    };
+  }
   if (target.spelling === undefined) return { path, sudo, route, captures };
   const isLiteral = target.kind === "engine" && route.isCaseSensitive?.(storageOf(target.engine)) === true;
   return { path, sudo, route, captures, canonicalPath: target.path, spelling: isLiteral ? undefined : target.spelling };
+}
+
+function inLowerCase(text: string): string {
+  return text.toLowerCase();
 }
 
 /**

@@ -161,7 +161,13 @@ export function locatePath(
   const below = (served?.kind === "system" ? served.declared?.checkedAs : undefined) ?? written;
   const target = below === written ? served : targetOf(systems, table, below);
   const storageOf = (mount: Mount): LogicalStorage => inNamespace(tx, namespace, () => mounts.storage(tx, mount));
-  const { canonicalPath = below, spelling, sudo = false, route } = aclPathOf(target, below, storageOf);
+  const {
+    canonicalPath = below,
+    spelling,
+    possibleSpelling,
+    sudo = false,
+    route,
+  } = aclPathOf(target, below, storageOf);
   return {
     namespace,
     served,
@@ -186,6 +192,7 @@ export function locatePath(
         path: prefix + below,
         canonicalPath: prefix + canonicalPath,
         spelling: spelling && spellingBelow(prefix, spelling),
+        possibleSpelling: possibleSpelling && spellingBelow(prefix, possibleSpelling),
         sudo,
         route,
       };

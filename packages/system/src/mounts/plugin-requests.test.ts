@@ -97,6 +97,24 @@ describe("a request to a plugin", () => {
     expect(plugins.calls).toHaveLength(2);
   });
 
+  it("meets the rules for its path in any case of letters, and gains nothing by that", async () => {
+    await cluster.policy("app", {
+      "vendor/data/*": "read",
+      "vendor/data/admin": "deny",
+      "vendor/data/Fixed": "list",
+      "vendor/creds/App": "read",
+    });
+    const { token } = await cluster.createToken({ policies: ["app"] });
+    for (const path of ["data/ADMIN", "data/fixed", "creds/app"]) {
+      expect(await cluster.code("read", `vendor/${path}`, { token }), path).toMatch(/^permission_denied/);
+    }
+    expect(plugins.requests).toEqual([]);
+    for (const path of ["data/Other", "creds/App"]) await cluster.call("read", `vendor/${path}`, { token });
+    expect(plugins.requests.map(({ path }) => path)).toEqual(["data/Other", "creds/App"]);
+    const body = { paths: ["vendor/data/ADMIN"] };
+    expect(await cluster.write("sys/capabilities-self", body, { token })).toMatchObject({ capabilities: ["deny"] });
+  });
+
   it("is refused if the running plugin asks more for its path than the node has known", async () => {
     plugins.paths = { sudo: ["echo"], unauthenticated: [] };
     await cluster.write("sys/plugins/reload/backend", { plugin: "vendor" });
@@ -151,6 +169,20 @@ describe("a request to a plugin", () => {
     const unwrap = () => cluster.callAs("ann", "update", "sys/wrapping/unwrap", { body: { token: held.token } });
     await Promise.allSettled([unwrap(), unwrap()]);
     expect(plugins.requests).toMatchObject([{ operation: "create", data: '{"password":"hunter2"}' }]);
+  });
+
+  it("waits at a gate in any case of letters", async () => {
+    await cluster.policy(
+      "own",
+      `path "vendor/*" { capabilities = ["read"] }
+       path "vendor/creds/prod" { capabilities = ["read"]
+         control_group = { factor "sec" { identity { group_names = ["security"] approvals = 1 } } } }`,
+    );
+    for (const name of ["ann", "bob"]) await cluster.person(name, ["own"]);
+    await setApprovers(cluster, "bob");
+    const { creationPath } = wrapOf(await cluster.callAs("ann", "read", "vendor/creds/PROD"));
+    expect(creationPath).toBe("vendor/creds/PROD");
+    expect(plugins.requests).toEqual([]);
   });
 
   it("is wrapped if the client or the plugin asks for that", async () => {

@@ -31,7 +31,7 @@ export function capabilitiesPaths(services: Services, systems: () => readonly Sy
       // A path can take milliseconds against thousands of overlapping rules.
       await pacer.step();
       const { acl, asked, target } = policyCheckOf(services, systems(), transaction, { token, path: prefix + path });
-      const granted = acl.capabilities(asked.path, asked.canonicalPath, asked.spelling);
+      const granted = acl.capabilities(asked.path, asked.canonicalPath, asked.spelling, asked.possibleSpelling);
       byPath.push([path, withOpenOperations(granted, target)]);
     }
     const members = byPath.length === 1 ? [["capabilities", byPath[0]?.[1] ?? []], ...byPath] : byPath;
