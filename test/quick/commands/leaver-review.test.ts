@@ -190,6 +190,6 @@ it("lists the open sessions of a database whose engine the client has used", asy
   await site.policy("staff", { "used/*": "read" });
   await site.read("used/config/db", await site.person("lea", ["staff"]));
   expect((await site.session("offboard lea")).match(/^sessions.*/gm)).toEqual([
-    "sessions | used/ | open sessions stay on replicas, and for static roles until their next rotation: end them in the database",
+    "sessions | used/ | open sessions stay on replicas, with many plugins, and for static roles until their next rotation: end them in the database",
   ]);
 });
