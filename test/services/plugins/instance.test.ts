@@ -257,7 +257,9 @@ describe("an instance of a plugin", { timeout: 120_000 }, () => {
 
   it("passes on a refused write, and restarts after a write whose outcome is unknown", async () => {
     const rows = memoryRows();
-    const put = vi.fn(rows.put).mockRejectedValueOnce(invalid("the budget is used up"));
+    const put = vi
+      .fn<PluginRows["put"]>((...row) => rows.put(...row))
+      .mockRejectedValueOnce(invalid("the budget is used up"));
     const engine = await start([], { rows: { ...rows, put } });
     const pid = await pidOf(engine);
     expect(await ask(engine, "update counter")).toMatchObject({ reason: "refused", message: "the budget is used up" });

@@ -133,7 +133,7 @@ export interface PluginScene {
   readonly cluster: MemoryCluster;
   readonly plugins: MemoryPlugins;
   /** Registers the program, by default as the engine `vendor` in the version v1.0.0. */
-  register(name?: string, version?: string): Promise<void>;
+  readonly register: (name?: string, version?: string) => Promise<void>;
 }
 
 /** The plugin `vendor` is mounted at `vendor/` and `auth/vendor/`, and both run. A follower gets the requests by default. */
