@@ -1,7 +1,7 @@
 /** The stored form of a lease: JSON with a version, encrypted by the barrier. It does not contain the leased secret. */
 import { type Internal, JsonRow, type Origin } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
-import type { NewLease, Provenance } from "./lease-store.ts";
+import type { NewLease, Provenance } from "./new-lease.ts";
 
 export interface LeaseEntry extends Pick<NewLease, "kind" | "tokenHash" | "renewable"> {
   /** The time of issue, in log time, like all times here. */

@@ -21,7 +21,8 @@ import { tokenRange } from "./lease-keys.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
 import { leaseIdOf, leaseOwner, leaseSuffix, refsOf } from "./lease-paths.ts";
 import type { LeaseRows } from "./lease-rows.ts";
-import type { FoundLease, Lease, LeaseStore, NewLease } from "./lease-store.ts";
+import type { FoundLease, Lease, LeaseStore } from "./lease-store.ts";
+import type { NewLease } from "./new-lease.ts";
 
 const ID_LENGTH = 24;
 const LEASES_PER_PAGE = 256;

@@ -2,42 +2,12 @@
  * The leases' interface for the request path: one on-disk index ordered by expiry, by token and by path. All calls
  * except `revokeOf` take part in the caller's transaction, so that a secret and its lease are one command.
  */
-import type { HeldLease, Internal, Origin } from "@strongroom/logical";
+import type { HeldLease, Internal } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
-import type { Owned } from "../common/namespace.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import type { LeaseRef } from "./lease-rows.ts";
-
-/** Says which cutoffs of a namespace end something that was issued (`token/cutoffs.ts`). */
-export interface Provenance extends Owned {
-  /** The time of the namespace's latest cutoff at the issue. */
-  readonly seenMs: number;
-  readonly subjects: readonly string[];
-}
-
-export interface NewLease {
-  /** `secret`: granted by a backend; `token`: the expiry of a token itself. */
-  readonly kind: "secret" | "token";
-  /** The request path including the mount; the lease's id begins with it. */
-  readonly path: string;
-  readonly mountUuid: string;
-  /** The token whose end revokes it; for `token` the token itself. For a batch token's secret its parent, or none. */
-  readonly tokenHash: Uint8Array | undefined;
-  readonly issueTimeMs: number;
-  readonly expireTimeMs: number;
-  readonly renewable: boolean;
-  readonly internal: Internal;
-  /** The lifetime as the backend granted it, for renewals. If it is 0 or missing, the mount's applies. */
-  readonly ttlSeconds?: number;
-  readonly maxTtlSeconds?: number;
-  /** The auth method's role, for the token of a login. */
-  readonly loginRole?: string | undefined;
-  /** Set for the secret of a batch token. */
-  readonly batch?: Provenance | undefined;
-  /** It is revoked with the first of the bounds. */
-  readonly origin: Pick<Origin, "bounds" | "creator" | "credentialOwner">;
-}
+import type { NewLease } from "./new-lease.ts";
 
 export interface FoundLease {
   readonly ref: LeaseRef;

@@ -15,7 +15,7 @@ import { calculateTtl } from "../common/ttl.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import { boundWarning } from "../identity/bounds.ts";
 import type { MfaQuestion } from "../identity/mfa/approvals.ts";
-import type { NewLease } from "../lease/lease-store.ts";
+import type { NewLease } from "../lease/new-lease.ts";
 import type { CoreResult, LeaseInfo } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { type LoginRequest, logIn } from "../token/mfa-login.ts";

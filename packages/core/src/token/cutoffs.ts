@@ -14,8 +14,8 @@ import { inNamespace, type Namespace, namespaceOf, type Owned, ownedBy, ownerId 
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
 import { type IdentityRows, readJson, writeJson } from "../identity/identity-rows.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
-import type { Provenance } from "../lease/lease-store.ts";
 import { addLeaseTask } from "../lease/lease-tasks.ts";
+import type { Provenance } from "../lease/new-lease.ts";
 import { isAuthMount } from "../mounts/mount-entry.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
