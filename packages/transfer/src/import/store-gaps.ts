@@ -45,10 +45,12 @@ export function storeGaps(plan: ImportPlan, outcome: ImportOutcome & { readonly 
     // Only an import with a snapshot can tell that such a gap is gone.
     const ofRows = run.snapshot === undefined ? [] : [...run.gaps.reported, ...findDivergences(plan, outcome)];
     // A path has one gap. That of a mount's leases must not replace the reason for which the mount is missing.
-    const rowPaths = new Set(ofRows.map(({ path }) => trimEnd(path, "/")));
-    const isShared = ({ path }: FoundGap): boolean => rowPaths.has(trimEnd(path, "/"));
+    const mounts = [...run.from.items.values()].filter(({ kind }) => kind.stage === "mount").map(mountPathOf);
+    const folderOf = ({ path }: Pick<FoundGap, "path">): string => `${trimEnd(path, "/")}/`;
+    const shared = new Set(ofRows.map(folderOf)).intersection(new Set(mounts));
+    const isShared = (gap: FoundGap): boolean => shared.has(folderOf(gap));
     const found = new Map([[own, merged(open.filter((gap) => !isShared(gap)))]]);
-    if (run.snapshot !== undefined) found.set(ofSnapshot, merged([...open.filter(isShared), ...ofRows]));
+    if (run.snapshot !== undefined) found.set(ofSnapshot, merged([...ofRows, ...open.filter(isShared)]));
     const names = new Set([...found.values()].flatMap((gaps) => gaps.map(({ path }) => path)));
     const closes = mended.filter((path) => !names.has(path) && stored.get(path)?.state !== "mended");
     await send(run, own, "mended", closes);
