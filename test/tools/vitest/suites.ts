@@ -41,7 +41,7 @@ export const SLOW: string[] = [
   "console/{access,ceremony,changing-state,cluster,engines,people,plugins,secrets-in-a-team,setup,sharing,start,written-forms}",
   "delivery/delivery",
   "engines/{acme,links,mongodb-cassandra}",
-  "kubernetes/{move,sealed-secrets,takeover,volumes}",
+  "kubernetes/{move,sealed-secrets,takeover}",
   "logins/kerberos",
   "plugins/{move,openbao-sdk,same-answers}",
   "recovery/{archive,backups,configured-backups,damaged-data,destroy,read-back,recover}",
