@@ -33,8 +33,8 @@ const VALUE = { value: "v".repeat(512) };
 
 interface Scene {
   readonly directory: string;
-  write(path: string, body: object): Promise<unknown>;
-  register(typeAndName: string, command: "test-plugin" | "vault-plugin-auth-jwt"): Promise<unknown>;
+  readonly write: (path: string, body: object) => Promise<unknown>;
+  readonly register: (typeAndName: string, command: "test-plugin" | "vault-plugin-auth-jwt") => Promise<unknown>;
 }
 
 /** Sets a server up, and returns the request with each number. */

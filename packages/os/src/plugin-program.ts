@@ -89,7 +89,10 @@ function rememberedHashOf(path: string, { dev, ino, size, ctimeNs }: BigIntStats
   const stamp = [dev, ino, size, ctimeNs].join();
   const known = hashes.get(path);
   if (known?.stamp === stamp) return known.hash;
-  const hash = open(path).then((file) => hashOf(file).finally(() => file.close()));
+  const hash = open(path).then(async (opened) => {
+    await using file = opened;
+    return await hashOf(file);
+  });
   hashes.set(path, { stamp, hash });
   hash.catch(() => hashes.delete(path));
   return hash;

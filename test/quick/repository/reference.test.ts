@@ -44,7 +44,7 @@ describe("the reference", () => {
 });
 
 it("a table of fields refers only to rows that an earlier one has printed unchanged", () => {
-  const rows = (names: string) => [...names].map((name) => [name, "string"]);
+  const rows = (names: string) => Array.from(names, (name) => [name, "string"]);
   const printed = new PrintedFields();
   expect(printed.add("one", rows("abcde"))).toEqual({ own: rows("abcde"), references: [] });
   expect(printed.add("two", [...rows("abcdwxyz"), ["e", "integer"]])).toEqual({

@@ -76,11 +76,11 @@ async function configureDirectory(server: Transcript): Promise<unknown> {
   if (server.product !== "OpenBao") return server.prepare("POST directory/config", slapd.engineConfig);
   const { uuid } = (await server.prepare("GET sys/mounts")).data["directory/"] as Json;
   const row = { LDAP: { ...slapd.engineConfig, schema: "openldap", credential_type: 1, request_timeout: 90 } };
-  return server.prepare(`PUT sys/raw/logical/${uuid}/config`, { value: JSON.stringify(row) });
+  return server.prepare(`PUT sys/raw/logical/${String(uuid)}/config`, { value: JSON.stringify(row) });
 }
 
 function redisAccepts({ username, password }: Json): boolean {
-  const input = `AUTH ${username} ${password}\n`;
+  const input = `AUTH ${String(username)} ${String(password)}\n`;
   return spawnSync("redis-cli", ["-p", `${redis.port}`], { input, encoding: "utf8" }).stdout.trim() === "OK";
 }
 

@@ -23,8 +23,18 @@ interface Options {
 
 /** Only the types of these members are compared. */
 const CHOSEN = new Set([
-  ...["accessor", "client_token", "entity_id", "token", "creation_time", "wrapped_accessor"],
-  ...["username", "password", "last_password", "distinguished_names", "last_vault_rotation", "ttl"],
+  "accessor",
+  "client_token",
+  "entity_id",
+  "token",
+  "creation_time",
+  "wrapped_accessor",
+  "username",
+  "password",
+  "last_password",
+  "distinguished_names",
+  "last_vault_rotation",
+  "ttl",
 ]);
 
 const ENVELOPE = ["lease_id", "lease_duration", "renewable", "data", "auth", "warnings", "wrap_info"];

@@ -2,9 +2,7 @@
 import { orUndefined } from "@strongroom/runtime";
 
 /** Only the end of a name counts: `password_policy` and `token_type` are settings, which an error must be able to quote. */
-const SECRET_WORD = "(?:pass|password|passphrase|pwd|secret|secret_id|token|key|jwt|credentials?|assertion)";
-const SECRET_NAME = new RegExp(`${SECRET_WORD}$`, "i");
-const SECRET_MEMBER = new RegExp(`${SECRET_WORD}"\\s*:`, "i");
+const SECRET_NAME = /(?:pass|password|passphrase|pwd|secret|secret_id|token|key|jwt|credentials?|assertion)$/i;
 
 /** A shorter text is part of too many words. */
 const MIN_LENGTH = 6;
@@ -14,7 +12,7 @@ const MAX_SECRETS = 32;
 
 /** Returns the strings under the names of secrets, at any depth of a JSON text. */
 export function secretsIn(json: string | undefined): string[] {
-  if (json === undefined || !SECRET_MEMBER.test(json)) return [];
+  if (json === undefined) return [];
   const secrets: string[] = [];
   const collect = (name: string, value: unknown): void => {
     const fits = typeof value === "string" && value.length >= MIN_LENGTH && value.length <= MAX_LENGTH;

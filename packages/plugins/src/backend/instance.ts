@@ -49,10 +49,7 @@ export class Instance implements PluginInstance {
   /** If this rejects, nothing is left running. */
   async start(onEnd: () => void): Promise<void> {
     const opening = this.#open();
-    this.#life = opening
-      .then((session) => this.#keepRunning(session), ignore)
-      .finally(() => this.#share.release())
-      .finally(onEnd);
+    this.#life = this.#live(opening).finally(onEnd);
     try {
       await opening;
     } catch (error) {
@@ -101,6 +98,14 @@ export class Instance implements PluginInstance {
     this.#timeouts = 0;
     this.#state = { session };
     return session;
+  }
+
+  async #live(opening: Promise<Session>): Promise<void> {
+    try {
+      await opening.then((session) => this.#keepRunning(session), ignore);
+    } finally {
+      await this.#share.release();
+    }
   }
 
   async #keepRunning(first: Session): Promise<void> {

@@ -151,7 +151,9 @@ export class ConditionList {
     readonly unseen: readonly string[];
   }> {
     const { states, view } = await this.#node.look();
-    const ofRows = this.#read((tx) => this.#sources.map((source) => source.ofNode?.(tx, snapshots) ?? []));
+    const ofRows = this.#read((tx) =>
+      this.#sources.map((source) => Promise.resolve(source.ofNode?.(tx, snapshots) ?? [])),
+    );
     const unseen = [...missedThreads(snapshots), ...(ofRows ? [] : [UNSEEN.rows])];
     // A thread's state of a cluster's kind is only this member's finding. The kind's source combines those of all members.
     const ofThreads = statesIn(snapshots).filter(({ kind }) => kind.scope === "node");
