@@ -17,7 +17,7 @@ export const RUNS: Readonly<Record<string, Run>> = {
   slow: {
     summary: "the slowest tests with services, which .ci/run leaves out",
     needs: "services",
-    takes: "40 min",
+    takes: "1 h",
     command: "TEST_SLOW=only exec npm run test:services --",
   },
   model: {

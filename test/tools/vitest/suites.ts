@@ -31,21 +31,23 @@ const WITH_SERVICES = [
 ];
 
 /**
- * Tests with services that each take a minute of CPU or more, and that `.ci/run` leaves out. None may have the only proof
+ * Tests with services that each take half a minute or more, and that `.ci/run` leaves out. None may have the only proof
  * of a promise about data, keys or access. `TEST_SLOW` is `skip` or `only` to run them apart.
  */
 export const SLOW: string[] = [
-  "access/oidc-providers",
-  "clients/{frameworks,libraries/scenarios}",
-  "cluster/{distance,on-call,operator-guides}",
-  "console/{access,ceremony,changing-state,cluster,engines,people,plugins,secrets-in-a-team,setup,sharing,start,written-forms}",
-  "delivery/delivery",
-  "engines/{acme,links,mongodb-cassandra}",
+  "access/{approvals,oidc-providers}",
+  "audit/signed-audit",
+  "clients/{completion,frameworks,libraries/scenarios,terraform}",
+  "cluster/{distance,on-call,operator-guides,self-initialization}",
+  "console/{access,ceremony,changing-state,cluster,engines,paging,people,plugins}",
+  "console/{secrets-in-a-team,setup,sharing,start,written-forms}",
+  "delivery/{delivery,rollout,run-on-change}",
+  "engines/{acme,links,mongodb-cassandra,rotation,ssh}",
   "kubernetes/{move,sealed-secrets,takeover}",
-  "logins/kerberos",
-  "plugins/{move,openbao-sdk,same-answers}",
-  "recovery/{archive,backups,configured-backups,damaged-data,destroy,read-back,recover}",
-  "seal/{ceremony-crash,seal-migration}",
+  "logins/{kerberos,radius}",
+  "plugins/{guide,move,openbao-sdk,same-answers}",
+  "recovery/{archive,backups,clean-stop,damaged-data,destroy,read-back,reconcile,recover}",
+  "seal/{ceremony-crash,namespace-seals,seal-migration,static-key}",
   "transfer/{complete-applications,complete-keys,complete-snapshot,cut-over,from-vault,history,import}",
   "transfer/{rehearsal,terraform,transfer-options}",
 ].map((names) => `test/services/${names}.test.ts`);
