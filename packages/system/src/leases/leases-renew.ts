@@ -78,6 +78,9 @@ function pathOf(services: Services, pattern: string): SystemPath {
 interface Renewal {
   readonly entry: FoundLease["entry"];
   readonly mount: Mount;
+  /** The end of the first timed membership that bounds the lease. */
+  readonly endMs: number;
+  readonly leftSeconds: number;
   readonly held: HeldLease;
 }
 
@@ -101,15 +104,25 @@ function renewalOf(services: Services, context: SystemContext, fields: Fields<ty
   const { issueTimeMs, expireTimeMs } = entry;
   const internal = leases.internals.decrypt(transaction, ref, entry.internal);
   const path = ref.path.slice(0, Math.max(0, ref.path.lastIndexOf("/")));
+  const isTimed = context.bearer.identity.endMs !== undefined;
+  const bounds = entry.origin?.bounds ?? (isTimed ? services.bounds.recorded(transaction, context.token, leaseId) : []);
+  const endMs = services.bounds.endOf(transaction, bounds);
+  const leftSeconds = secondsUntil(endMs, nowMs);
   requireRenewalRight(services, context, { mount, path, tokenHash: entry.tokenHash });
   const incrementSeconds = fields.get("increment");
-  return { entry, mount, held: { leaseId, path, issueTimeMs, expireTimeMs, incrementSeconds, internal } };
+  return {
+    entry,
+    mount,
+    endMs,
+    leftSeconds,
+    held: { leaseId, path, issueTimeMs, expireTimeMs, incrementSeconds, internal },
+  };
 }
 
 async function renew(
   services: Services,
   context: SystemContext,
-  { entry, mount, held }: Renewal,
+  { entry, mount, endMs, leftSeconds, held }: Renewal,
 ): Promise<readonly string[]> {
   const { leases, mounts } = services;
   const { transaction, nowMs, presentMs, entropy } = context;
@@ -127,10 +140,7 @@ async function renew(
     issueTimeMs,
     nowMs,
   });
-  const isTimed = context.bearer.identity.endMs !== undefined;
-  const bounds = entry.origin?.bounds ?? (isTimed ? services.bounds.recorded(transaction, context.token, leaseId) : []);
-  const endMs = services.bounds.endOf(transaction, bounds);
-  const ttlSeconds = Math.min(limited.ttlSeconds, secondsUntil(endMs, nowMs));
+  const ttlSeconds = Math.min(limited.ttlSeconds, leftSeconds);
   const renewed = { expireTimeMs: Math.floor(nowMs) + ttlSeconds * 1000, internal: granted.internal };
   leases.manager.renew(transaction, leaseId, { ...renewed, renewable: granted.renewable });
   if (mount.backend.extend !== undefined) {
