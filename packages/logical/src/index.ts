@@ -160,6 +160,7 @@ export type { PasswordHooks } from "./password-hooks.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export {
   type FindPlugin,
+  isPluginName,
   PLUGIN_TYPES,
   type PluginEntry,
   type PluginType,

@@ -44,3 +44,8 @@ export interface PluginUse {
   /** The object's path below the mount, such as `config/orders`. */
   readonly usedBy: string;
 }
+
+/** True if the catalog can have a plugin of this name. */
+export function isPluginName(name: string): boolean {
+  return /^[A-Za-z0-9_][\w.-]{0,127}$/.test(name);
+}

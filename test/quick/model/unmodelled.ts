@@ -94,8 +94,6 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/move/cut-over",
     "sys/leases/tidy",
     "sys/loggers",
-    "sys/plugins/catalog/:type/:name",
-    "sys/plugins/pins/:type/:name",
     "sys/plugins/reload/:type/:name",
     "sys/plugins/reload/backend",
     "sys/quotas/config",

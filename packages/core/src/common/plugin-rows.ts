@@ -1,5 +1,5 @@
 /** The catalog of plugins (docs/formats/plugins.md). It belongs to the root namespace, and all namespaces use it. */
-import { JsonRow, type PluginEntry, type PluginType, type RegisteredPlugin } from "@strongroom/logical";
+import { isPluginName, JsonRow, type PluginEntry, type PluginType, type RegisteredPlugin } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { canonicalVersion, compareVersions } from "./plugin-version.ts";
 import { type BarrierViews, SYSTEM_SCOPE } from "./system-scope.ts";
@@ -30,6 +30,7 @@ export function findPlugin(
   name: string,
   version?: string,
 ): RegisteredPlugin | undefined {
+  if (!isPluginName(name)) return undefined;
   const { versions, pin } = readPlugin(views, tx, { type, name });
   const wanted = pin ?? version;
   const exactly = (text: string | undefined) => versions.find((stored) => stored.version === text);
@@ -42,9 +43,9 @@ export function readPlugin(views: Views, tx: Transaction, { type, name }: Plugin
   return ROW.read(views.view(tx, SYSTEM_SCOPE), pathOf({ type, name })) ?? { type, name, versions: [] };
 }
 
-/** Returns the registered plugins, by type and name. */
-export function listPlugins(views: Views, tx: Transaction): readonly StoredPlugin[] {
-  return namesOf(views, tx).map((name) => readPlugin(views, tx, name));
+/** Yields the registered plugins, by type and name. Each step reads a row, so a request pauses between them. */
+export function* listPlugins(views: Views, tx: Transaction): Generator<StoredPlugin> {
+  for (const name of namesOf(views, tx)) yield readPlugin(views, tx, name);
 }
 
 /** Sorts the versions. Deletes a plugin without any. */

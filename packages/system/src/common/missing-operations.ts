@@ -15,6 +15,7 @@ export const MISSING_IN_SYS: readonly MissingOperations[] = [
   },
   {
     paths: ["plugins/reload/backend/status"],
+    only: ["read"],
     feature: "the status of a reload",
     instead: "A reload holds on all nodes once it has returned.",
   },

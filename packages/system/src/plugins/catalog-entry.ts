@@ -8,7 +8,7 @@ import {
   type SystemPath,
   type TrashKind,
 } from "@strongroom/core/endpoint";
-import { nameTaken, refused, unsupported, withWarnings } from "@strongroom/logical";
+import { flatMapPaced, nameTaken, refused, unsupported, withWarnings } from "@strongroom/logical";
 import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
 import { builtInVersion, isBuiltIn } from "./built-in.ts";
 import { labelOf, NAME_FIELDS, type PluginName, pluginNameOf, pluginVersionOf } from "./plugin-name.ts";
@@ -72,8 +72,8 @@ export function catalogEntryPath(services: Services): SystemPath {
           const fault = await dependencies.process.faultOfProgram(registrationOf(fields));
           if (fault !== undefined) throw refused(`the plugin cannot be registered: ${fault}`);
         },
-        handler: (context, fields) => {
-          register(services, context, pluginNameOf(fields), registrationOf(fields));
+        handler: async (context, fields) => {
+          await register(services, context, pluginNameOf(fields), registrationOf(fields));
           return { kind: "empty" };
         },
       },
@@ -92,18 +92,19 @@ export function catalogEntryPath(services: Services): SystemPath {
   });
 }
 
-function register(
+async function register(
   { namespaceKeys }: Services,
-  { transaction: tx, entropy }: SystemContext,
+  { transaction: tx, entropy, pacer }: SystemContext,
   named: PluginName,
   registration: Registration,
-): void {
+): Promise<void> {
   if (clusterVersionOf(tx) < VERSION_OF.plugins) throw refused("plugins need all members upgraded", "older_cluster");
   const plugin = readPlugin(namespaceKeys, tx, named);
   const before = plugin.versions.find(({ version }) => version === registration.version);
   // A tool that applies its configuration again must not restart the plugin.
   if (before !== undefined && isDeepStrictEqual(before, { ...registration, revision: before.revision })) return;
-  if (before === undefined && listPlugins(namespaceKeys, tx).flatMap(({ versions }) => versions).length >= MAX_ENTRIES)
+  const entries = await flatMapPaced(pacer, listPlugins(namespaceKeys, tx), ({ versions }) => versions);
+  if (before === undefined && entries.length >= MAX_ENTRIES)
     throw refused(`the catalog is full with ${MAX_ENTRIES} entries: deregister versions that nothing uses`);
   const others = plugin.versions.filter((each) => each !== before);
   writePlugin(namespaceKeys, tx, {
@@ -141,10 +142,10 @@ async function deregister(
 function trashedPluginKind(services: Services): TrashKind<TrashedPlugin> {
   return {
     noun: "plugin",
-    restore(context, { registration, ...named }) {
+    async restore(context, { registration, ...named }) {
       const { versions } = readPlugin(services.namespaceKeys, context.transaction, named);
       if (versions.some(({ version }) => version === registration.version)) throw nameTaken();
-      register(services, context, named, registration);
+      await register(services, context, named, registration);
       return {};
     },
   };

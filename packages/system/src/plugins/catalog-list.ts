@@ -1,8 +1,7 @@
 /** `sys/plugins/catalog` and `sys/plugins/catalog/:type`: the lists of the registered and the built-in plugins. */
 import { listPlugins } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { PLUGIN_TYPES, type PluginType } from "@strongroom/logical";
-import type { Transaction } from "@strongroom/storage";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { flatMapPaced, PLUGIN_TYPES, type PluginType } from "@strongroom/logical";
 import { builtInPlugins, builtInVersion } from "./built-in.ts";
 import { programConditions } from "./plugin-conditions.ts";
 import { NAME_FIELDS, type PluginName, pluginTypeOf } from "./plugin-name.ts";
@@ -18,8 +17,8 @@ export function catalogPath(services: Services): SystemPath {
     operations: {
       read: {
         summary: "Show the names of all plugins by type, and each version.",
-        handler: ({ transaction }) => {
-          const detailed = detailsOf(services, transaction);
+        handler: async (context) => {
+          const detailed = await detailsOf(services, context);
           const names = Object.fromEntries(PLUGIN_TYPES.map((type) => [type, namesOf(detailed, type)]));
           return { kind: "data", data: { ...names, detailed } };
         },
@@ -38,8 +37,8 @@ export function catalogTypePath(services: Services): SystemPath {
     operations: {
       list: {
         summary: "List the names of the plugins of a type.",
-        handler: ({ transaction }, fields) => {
-          const keys = namesOf(detailsOf(services, transaction), pluginTypeOf(fields.get("type")));
+        handler: async (context, fields) => {
+          const keys = namesOf(await detailsOf(services, context), pluginTypeOf(fields.get("type")));
           return { kind: "data", data: { keys } };
         },
       },
@@ -49,8 +48,8 @@ export function catalogTypePath(services: Services): SystemPath {
   });
 }
 
-function detailsOf({ dependencies, namespaceKeys }: Services, tx: Transaction) {
-  const registered = listPlugins(namespaceKeys, tx).flatMap(({ type, name, versions }) =>
+async function detailsOf({ dependencies, namespaceKeys }: Services, { transaction, pacer }: SystemContext) {
+  const registered = await flatMapPaced(pacer, listPlugins(namespaceKeys, transaction), ({ type, name, versions }) =>
     versions.map(({ version, sha256 }) => ({ type, name, version, builtin: false, sha256 })),
   );
   const builtIn = builtInPlugins(dependencies).map((plugin) => ({

@@ -7,7 +7,7 @@ import {
   type SystemPath,
   type TrashKind,
 } from "@strongroom/core/endpoint";
-import { invalidField, nameTaken, refused } from "@strongroom/logical";
+import { flatMapPaced, invalidField, nameTaken, refused } from "@strongroom/logical";
 import { labelOf, NAME_FIELDS, type PluginName, pluginNameOf, pluginVersionOf } from "./plugin-name.ts";
 
 type Services = Pick<CoreServices, "namespaceKeys">;
@@ -27,8 +27,8 @@ function pinsPath({ namespaceKeys }: Services): SystemPath {
     operations: {
       read: {
         summary: "Show all pinned versions.",
-        handler: ({ transaction }) => {
-          const pins = listPlugins(namespaceKeys, transaction).flatMap(({ type, name, pin }) =>
+        handler: async ({ transaction, pacer }) => {
+          const pins = await flatMapPaced(pacer, listPlugins(namespaceKeys, transaction), ({ type, name, pin }) =>
             pin === undefined ? [] : [{ type, name, version: pin }],
           );
           return { kind: "data", data: { pinned_versions: pins } };

@@ -21,7 +21,7 @@ export function programConditions({
   return {
     kinds: [],
     ofNode(tx) {
-      const checks = listPlugins(namespaceKeys, tx).flatMap((plugin) =>
+      const checks = [...listPlugins(namespaceKeys, tx)].flatMap((plugin) =>
         plugin.versions.map(async (stored) => {
           const detail = await dependencies.process.faultOfProgram(stored);
           return detail === undefined ? [] : [{ name: labelOf(plugin, stored.version), detail }];

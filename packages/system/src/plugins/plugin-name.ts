@@ -1,10 +1,8 @@
 /** The fields that name a plugin and its version, for all endpoints of the catalog. */
 import { canonicalVersion } from "@strongroom/core/common";
-import { invalidField, PLUGIN_TYPES, type PluginEntry, type PluginType } from "@strongroom/logical";
+import { invalidField, isPluginName, PLUGIN_TYPES, type PluginEntry, type PluginType } from "@strongroom/logical";
 
 export type PluginName = Pick<PluginEntry, "type" | "name">;
-
-const NAME = /^[A-Za-z0-9_][\w.-]{0,127}$/;
 
 export const NAME_FIELDS = {
   type: { type: "string", description: "The plugin's type: auth, database or secret." },
@@ -24,7 +22,7 @@ export function pluginTypeOf(text: string | undefined): PluginType {
 /** Throws `LogicalError`. */
 export function pluginNameOf(fields: { get(name: "type" | "name"): string | undefined }): PluginName {
   const [type, name = ""] = [pluginTypeOf(fields.get("type")), fields.get("name")];
-  if (!NAME.test(name))
+  if (!isPluginName(name))
     throw invalidField(
       "the name of a plugin has up to 128 letters, digits and the characters _ . -, and begins with neither . nor -",
     );
