@@ -125,7 +125,10 @@ describe("setup with the configurations of Docker Compose", { timeout: 180_000 }
     }
     const environment = { STRONGROOM_JOIN_FILES: at("join-node-1") };
     const result = await setUpHere("node-0", "-yes -admin=ana", { typed: PASSWORD, environment });
-    expect(result, result.err).toMatchObject({ code: 0, out: expect.stringContaining("which stays as it is") });
+    expect(result, result.out + result.err).toMatchObject({
+      code: 0,
+      out: expect.stringContaining("which stays as it is"),
+    });
     const admin = await clientOf(result.out);
     const unsealed = async () => (await admin("operator raft list-peers")).out.match(/ true +false /g);
     await expect.poll(unsealed, { timeout: 60_000 }).toHaveLength(2);
