@@ -12,7 +12,7 @@ export const offboard: Command = defineApiCommand({
   usage: "[options] CLIENT",
   description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans, wrapped responses and leases, and stops links and webhooks. Secret IDs that the client has made stay until you destroy or adopt them. The command can be repeated.
 
-The report says "Ended" if the client cannot log in and nothing with its origin works. Two lists follow. "Replace" has the secrets whose current values the client has read, which become due in \`strongroom expiring\`. "Review" has what only you can judge, such as the logins that it has written.
+The report says "Ended" if the client cannot log in and nothing with its origin works. Two lists follow. "Replace" has the secrets whose current values the client has read or written, which become due in \`strongroom expiring\`. "Review" has what only you can judge, such as the logins that it has written.
 
 CLIENT is a name that \`audit search\` or \`policy who-can\` prints: that of an entity or a login, the path of a role, or the accessor of a token. The caller needs sudo on sys/offboard/*, and read and sudo on sys/audit-tail.
 
