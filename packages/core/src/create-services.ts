@@ -106,7 +106,7 @@ export function createServices(
     (tx, mount) => changes.logOf(tx, mount),
     {
       factoryOf: (entry, plugin) => pluginFactory(entry, plugin, () => services.plugins),
-      obstacleIn: (tx, namespace) => databasePluginObstacle(identityRows, tx, namespace),
+      obstacleIn: (tx, namespace, move) => databasePluginObstacle({ keys, identityRows }, tx, { namespace, move }),
     },
   );
   const identityRows = new IdentityRows(keys, (tx, scope) => planner.watcher(tx, scope, identityJobs));

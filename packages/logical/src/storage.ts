@@ -44,8 +44,11 @@ export interface LogicalStorage {
   readonly log?: ChangeLog | undefined;
   /** Absent unless the engine declares `pluginsInUse`. */
   readonly findPlugin?: FindPlugin | undefined;
-  /** Returns the reason why no plugin may run now, as on hold, if there is one. Absent as `findPlugin` is. */
-  readonly pluginObstacle?: (() => string | undefined) | undefined;
+  /**
+   * Returns the reason why a plugin may not run now, as on hold, if there is one. `move` has brought the object that needs the
+   * plugin. Absent as `findPlugin` is.
+   */
+  readonly pluginObstacle?: ((move: string | undefined) => string | undefined) | undefined;
 }
 
 /** The part of storage that reads single rows. */

@@ -48,6 +48,19 @@ afterEach(async () => {
   rmSync(pluginDirectory, { recursive: true });
 });
 
+/** Gives the source the connection `db/config/main`, of the plugin `oracle`. */
+async function addConnection(): Promise<void> {
+  const usable = { plugin_name: "postgresql-database-plugin", connection_url: "host=db user=sa" };
+  await from.fill({
+    "sys/mounts/db": { type: "database" },
+    "db/config/main": { ...usable, verify_connection: false },
+  });
+  const stored = { plugin_name: "oracle", connection_details: { wallet: "w", password: "the-value" } };
+  from.amend("read db/config/main", (data) => ({ ...data, ...stored, connection_details: { wallet: "w" } }));
+  await old.storeMounts();
+  old.put({ "db/config/main": stored });
+}
+
 describe("a complete move with plugins", () => {
   it("needs the version that the source runs, and shows no value of its environment", async () => {
     old.put({ "core/plugin-catalog/pinned/auth/badge": { version: "v2.0.0" } });
@@ -101,15 +114,7 @@ describe("a complete move with plugins", () => {
   });
 
   it("leaves out a connection until its plugin is registered", async () => {
-    const usable = { plugin_name: "postgresql-database-plugin", connection_url: "host=db user=sa" };
-    await from.fill({
-      "sys/mounts/db": { type: "database" },
-      "db/config/main": { ...usable, verify_connection: false },
-    });
-    const stored = { plugin_name: "oracle", connection_details: { wallet: "w", password: "the-value" } };
-    from.amend("read db/config/main", (data) => ({ ...data, ...stored, connection_details: { wallet: "w" } }));
-    await old.storeMounts();
-    old.put({ "db/config/main": stored });
+    await addConnection();
     const [plan, result] = [await imported("-plan", "-only=db/"), await imported("-only=db/")];
     for (const report of [plan, result])
       expect(report["gaps"]).toMatchObject({ "db/config/main": has("database oracle") });
@@ -117,6 +122,22 @@ describe("a complete move with plugins", () => {
     await register("database/oracle");
     expect((await imported("-only=db/"))["gaps"]).toEqual({});
     expect(await to.read("db/config/main")).toMatchObject({ plugin_name: "oracle" });
+  });
+
+  it("does not start the plugin of a connection in a merge, or after the move was abandoned", async () => {
+    await addConnection();
+    await register("database/oracle");
+    await to.write("sys/mounts/own", { type: "kv" });
+    const logIn = () => to.write("db/config/main", { verify_connection: true });
+    expect(JSON.stringify(await imported())).toContain("This cluster is in use");
+    await expect(logIn()).rejects.toThrow("only the old server runs the plugin of this connection");
+    to.seen.length = 0;
+    await imported();
+    expect(to.seen).not.toContain("update db/config/main");
+    await to.remove("sys/move");
+    await expect(logIn()).rejects.toThrow("came with a move that was abandoned");
+    await imported();
+    await expect(logIn()).rejects.toThrow("only the old server runs the plugin of this connection");
   });
 });
 

@@ -77,8 +77,8 @@ export interface SweptMount {
 
 interface PluginSource {
   factoryOf(entry: MountEntry, plugin: MountedPlugin): BackendFactory;
-  /** Returns the reason why no database plugin may run in a namespace, if there is one. */
-  obstacleIn(tx: Transaction, namespace: Namespace): string | undefined;
+  /** Returns the reason why a database plugin may not run in a namespace, as `LogicalStorage.pluginObstacle` does. */
+  obstacleIn(tx: Transaction, namespace: Namespace, move: string | undefined): string | undefined;
 }
 
 type LogSource = (tx: Transaction, mount: Mount) => LogicalStorage["log"];
@@ -380,7 +380,8 @@ export class Mounts {
     if (mount.backend.pluginsInUse !== undefined) {
       const find: FindPlugin = (type, name, version) => findPlugin(this.#barrier, tx, type, name, version);
       const namespace = namespaceOf(tx);
-      Object.assign(view, { findPlugin: find, pluginObstacle: () => this.#plugins?.obstacleIn(tx, namespace) });
+      const pluginObstacle = (move: string | undefined) => this.#plugins?.obstacleIn(tx, namespace, move);
+      Object.assign(view, { findPlugin: find, pluginObstacle });
     }
     if (mount.backend.watchable === undefined) return view;
     const announce: LogicalStorage["announce"] = (changes, nowMs) =>

@@ -8,24 +8,34 @@ import { findRehearsal, isRehearsed } from "../common/rehearsal-row.ts";
 import type { BarrierViews } from "../common/system-scope.ts";
 import type { MountedPlugin } from "../mounts/mount-entry.ts";
 
+const REMOVAL = { mount: "disable", connection: "delete" } as const;
+
 /** Returns the reason, or undefined if the plugin may run. */
 export function pluginObstacle(views: BarrierViews, tx: Transaction, { move }: MountedPlugin): string | undefined {
-  const restored = restoreObstacle(tx);
-  if (restored !== undefined) return restored;
-  if (move === undefined) return undefined;
-  const state = stateOfImport(views, tx, move);
-  if (state === "open") return beforeCutOver("runs the plugin of this mount");
-  return state === undefined ? "this mount came with a move that was abandoned: disable it" : undefined;
+  return restoreObstacle(tx) ?? moveObstacle(views, tx, move, "mount");
 }
 
-/** Works like `pluginObstacle`, for the database plugins of a namespace. `views` is the identity store. */
+/** Works like `pluginObstacle`, for a connection of the database engine. In a rehearsal, one that was made here waits too. */
 export function databasePluginObstacle(
-  views: Parameters<typeof findRehearsal>[0],
+  { keys, identityRows }: { readonly keys: BarrierViews; readonly identityRows: Parameters<typeof findRehearsal>[0] },
   tx: Transaction,
-  namespace: Namespace,
+  { namespace, move }: { readonly namespace: Namespace; readonly move: string | undefined },
 ): string | undefined {
-  if (isRehearsed(findRehearsal(views, tx), namespace)) return beforeCutOver("runs the plugin of this connection");
-  return restoreObstacle(tx);
+  if (isRehearsed(findRehearsal(identityRows, tx), namespace))
+    return beforeCutOver("runs the plugin of this connection");
+  return restoreObstacle(tx) ?? moveObstacle(keys, tx, move, "connection");
+}
+
+function moveObstacle(
+  views: BarrierViews,
+  tx: Transaction,
+  move: string | undefined,
+  noun: keyof typeof REMOVAL,
+): string | undefined {
+  if (move === undefined) return undefined;
+  const state = stateOfImport(views, tx, move);
+  if (state === "open") return beforeCutOver(`runs the plugin of this ${noun}`);
+  return state === undefined ? `this ${noun} came with a move that was abandoned: ${REMOVAL[noun]} it` : undefined;
 }
 
 function restoreObstacle(tx: Transaction): string | undefined {

@@ -50,7 +50,7 @@ export function chosenPlugin(storage: RowReader, old: ConnectionRow, body: Body)
 export function mergePlugin(
   storage: RowReader,
   { old, body, declared }: { readonly old: ConnectionRow; readonly body: Body; readonly declared: object },
-): Pick<ConnectionRow, "pluginVersion" | "forwarded"> | undefined {
+): Pick<ConnectionRow, "pluginVersion" | "forwarded" | "move"> | undefined {
   const plugin = chosenPlugin(storage, old, body);
   const name = body?.get("plugin_name")?.asString() ?? old.plugin;
   const given = body?.get("plugin_version")?.asString() ?? "";
@@ -72,12 +72,13 @@ export function mergePlugin(
     throw invalidField(`the settings of a plugin have at most ${MAX_SETTINGS_BYTES} bytes`);
   // When its pin is deleted, a connection returns to the version that it has stored.
   const keepsVersion = old.forwarded !== undefined && name === old.plugin && [old.pluginVersion, ""].includes(given);
-  return { pluginVersion: keepsVersion ? old.pluginVersion : plugin.version, forwarded };
+  const move = body?.get("imported_move")?.asString() || old.move;
+  return { pluginVersion: keepsVersion ? old.pluginVersion : plugin.version, forwarded, move };
 }
 
 /** Returns the plugin that a connection must run now. Throws `LogicalError` if it is not registered, or must not run. */
-export function runnablePlugin(storage: RowReader, { plugin, pluginVersion }: ConnectionRow): RegisteredPlugin {
-  const obstacle = storage.pluginObstacle?.();
+export function runnablePlugin(storage: RowReader, { plugin, pluginVersion, move }: ConnectionRow): RegisteredPlugin {
+  const obstacle = storage.pluginObstacle?.(move);
   if (obstacle !== undefined) throw refused(obstacle);
   const found = storage.findPlugin?.("database", plugin, pluginVersion);
   if (found === undefined) throw notRegistered(plugin, pluginVersion);

@@ -17,6 +17,8 @@ export interface ConnectionRow {
   readonly pluginVersion: string;
   /** Present if `plugin` is one of the catalog: the settings that only it understands, as the client has sent them. */
   readonly forwarded?: PluginSettings | undefined;
+  /** The ID of the move that has brought a plugin's connection. The plugin does not run before the cut-over of that move. */
+  readonly move?: string | undefined;
   /** Names or patterns with `*`. */
   readonly allowedRoles: readonly string[];
   readonly rootRotationStatements: readonly string[];

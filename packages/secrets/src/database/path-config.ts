@@ -89,6 +89,13 @@ const FIELDS = {
     size: "medium",
     description: "The password of a rotation that another server has not finished. It is tried if password is refused.",
   },
+  imported_move: {
+    type: "string",
+    // It is kept only for a plugin.
+    secret: false,
+    description:
+      "The ID of the move until whose cut-over the plugin does not run, set by `strongroom import -complete`.",
+  },
   service_account_json: { ...noEffect("string", CLOUD_SQL_ONLY), secret: true, size: "medium" },
 } as const satisfies FieldSchemas;
 

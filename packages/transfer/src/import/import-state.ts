@@ -38,6 +38,12 @@ export async function openMove(
   return addresses.size === 0 ? [own] : voters.flatMap((node) => addresses.get(`https://${node}`) ?? []);
 }
 
+/** Returns the ID of the open move, if there is one. A token that may not read it fails at the first write. */
+export async function idOfOpenMove(root: PacedApi): Promise<string | undefined> {
+  const move = (await root.call({ method: "GET", path: "sys/move" }, [403, 404, 405])).json?.data;
+  return move?.["state"] === "open" ? String(move["id"]) : undefined;
+}
+
 /** Holds up the cut-over once a later import has begun, which may die before its first write. */
 export async function withdrawProof(root: PacedApi, snapshotIndex: number): Promise<void> {
   const move = (await get(root, "sys/move")) ?? {};

@@ -18,6 +18,7 @@ import { Copier } from "./copier.ts";
 import { type Deletion, planDeletions } from "./deletions.ts";
 import { Gaps } from "./gaps.ts";
 import type { ImportRun } from "./import-run.ts";
+import { idOfOpenMove } from "./import-state.ts";
 import { type Inventory, inventoryOf, mountItemPath } from "./inventory.ts";
 import { strings } from "./kind.ts";
 import { checkNames, dropLeftovers } from "./leftovers.ts";
@@ -91,6 +92,7 @@ export async function planImport(
   if (options.keepIds) record.keepIds();
   const complete = options.complete && checkSnapshot(options.complete, { source, from, record }, selection);
   const offboarded = complete ? await resumeRehearsal(complete.root, { target, record }) : new Set<string>();
+  record.move = complete && (await idOfOpenMove(complete.root));
   const [clusterId, snapshot] = [name.slice(0, name.indexOf(" ")), complete?.snapshot];
   const ends = { from, to, record, caller: addsOnly ? undefined : await callerOf(target) };
   const administrators: Room = addsOnly
@@ -105,7 +107,7 @@ export async function planImport(
     administrators: new Administrators(ends),
     gaps: new Gaps(),
     offboarded,
-    joinOf: snapshot && joinsOf(ROW_IMPORTERS, snapshot, { source, clusterId }),
+    joinOf: snapshot && joinsOf(ROW_IMPORTERS, snapshot, { source, clusterId, record }),
   };
   const run = { ...options, ...state, snapshot, catalogue, clusterId, addsOnly, plans: false };
   const leftOut = exported ? [...exported.leftOut, ...keepDefaultPolicy(run)] : [];

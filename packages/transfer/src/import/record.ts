@@ -43,6 +43,8 @@ export class ImportRecord {
   problem: string | undefined;
   /** The ID of the open move, if the destination discards its rehearsal. Entries that are set from then on name it. */
   rehearsal: string | undefined;
+  /** The ID of the open move, also if it is a merge. */
+  move: string | undefined;
   readonly #api: PacedApi | undefined;
   /** The beginning of the names of this source's parts. */
   readonly #prefix: string;

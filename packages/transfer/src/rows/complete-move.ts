@@ -3,7 +3,7 @@ import { nodeClock } from "@strongroom/runtime/node";
 import type { Outcome, Plan } from "../copy-secrets.ts";
 import { AccessCheck } from "../import/access-check.ts";
 import type { ImportRun } from "../import/import-run.ts";
-import { openMove, withdrawProof } from "../import/import-state.ts";
+import { idOfOpenMove, openMove, withdrawProof } from "../import/import-state.ts";
 import { mountItemPath, mountPathOf } from "../import/inventory.ts";
 import { put, type Stage } from "../import/kind.ts";
 import { type Before, beforeImport, madeHere } from "../import/made-here.ts";
@@ -111,6 +111,7 @@ export class CompleteImport {
     const { root, caCertificate, snapshot, rootTokens } = this.#complete;
     const { run } = this.#context;
     this.#voters = await openMove(root, run, { ...snapshot, caCertificate });
+    run.record.move = await idOfOpenMove(root);
     run.record.bringsRootTokens = rootTokens;
     const { changed, notes } = await discardRehearsal(root, run, this.#complete);
     this.#changedHere = changed;

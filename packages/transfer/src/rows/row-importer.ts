@@ -36,7 +36,7 @@ export interface RowImporter {
 export type Joiner = (
   item: Item,
   mount: SnapshotMount,
-  source: Pick<ImportRun, "clusterId" | "source">,
+  source: Pick<ImportRun, "clusterId" | "record" | "source">,
 ) => ReturnType<JoinOf>;
 
 export interface RowContext {

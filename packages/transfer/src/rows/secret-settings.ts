@@ -76,7 +76,7 @@ const SETTINGS: Readonly<Record<string, Readonly<Record<string, Settings>>>> = {
 /** The members of a connection's details that a read hides, or may hide. */
 const CONNECTION_SECRETS = ["password", "private_key", "tls_certificate_key", "pem_bundle", "pem_json"];
 
-const joinConnection: Joiner = (item, mount) => {
+const joinConnection: Joiner = (item, mount, { record }) => {
   const row = mount.rows.get(`config/${item.name}`)?.json();
   if (row === undefined) return NOT_IN_SNAPSHOT;
   const details = row.object("connection_details");
@@ -87,7 +87,12 @@ const joinConnection: Joiner = (item, mount) => {
     // Only the plugin knows which of its settings are secret, so all come from the snapshot, and none is compared.
     const settings = without(details.body, ["backend"]);
     return {
-      secrets: { ...settings, plugin_version: item.plugin.version, pending_password: pending },
+      secrets: {
+        ...settings,
+        plugin_version: item.plugin.version,
+        pending_password: pending,
+        imported_move: record.move ?? "",
+      },
       supersedes: [...Object.keys(settings), "tls"],
     };
   }
