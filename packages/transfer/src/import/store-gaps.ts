@@ -44,13 +44,8 @@ export function storeGaps(plan: ImportPlan, outcome: ImportOutcome & { readonly 
     const [own, ofSnapshot] = [sourceOf(run), `${sourceOf(run)} snapshot`];
     // Only an import with a snapshot can tell that such a gap is gone.
     const ofRows = run.snapshot === undefined ? [] : [...run.gaps.reported, ...findDivergences(plan, outcome)];
-    // A path has one gap. That of a mount's leases must not replace the reason for which the mount is missing.
-    const mounts = [...run.from.items.values()].filter(({ kind }) => kind.stage === "mount").map(mountPathOf);
-    const folderOf = ({ path }: Pick<FoundGap, "path">): string => `${trimEnd(path, "/")}/`;
-    const shared = new Set(ofRows.map(folderOf)).intersection(new Set(mounts));
-    const isShared = (gap: FoundGap): boolean => shared.has(folderOf(gap));
-    const found = new Map([[own, merged(open.filter((gap) => !isShared(gap)))]]);
-    if (run.snapshot !== undefined) found.set(ofSnapshot, merged([...ofRows, ...open.filter(isShared)]));
+    const found = new Map([[own, merged(open)]]);
+    if (run.snapshot !== undefined) found.set(ofSnapshot, merged(ofRows));
     const names = new Set([...found.values()].flatMap((gaps) => gaps.map(({ path }) => path)));
     const closes = mended.filter((path) => !names.has(path) && stored.get(path)?.state !== "mended");
     await send(run, own, "mended", closes);

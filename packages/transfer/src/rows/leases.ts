@@ -44,7 +44,7 @@ export function readLeases(context: CredentialContext, ledger: Ledger): readonly
       if (mount === undefined) context.tally(system).left(WHAT, "the source has disabled their mount");
       else if (state !== "arrived") {
         ledger.keep(name);
-        if (state === "failed") context.tally(mount).gap(WHAT, mount.path, "their mount did not arrive");
+        if (state === "failed") context.tally(mount).gap(WHAT, `${mount.path}leases`, "their mount did not arrive");
       } else {
         const lease = { name, id, mount, read: () => readLease(mount, rows.get(id) as Row) };
         try {
