@@ -160,6 +160,7 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
       | "object"
       | "withoutTrash"
       | "openSettings"
+      | "rewrite"
       | "comparison"
       | "move"
     >,

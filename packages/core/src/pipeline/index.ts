@@ -15,6 +15,7 @@ export {
   type InspectorServices,
   mayRead,
   type StoredObject,
+  selectingQuery,
   sourceOf,
   storedObject,
   storedResponse,

@@ -125,13 +125,27 @@ export async function affectedSecrets(
   return secrets;
 }
 
-/** `watch` gets the path of each row that an engine reads. */
-export async function storedObject(write: InspectedWrite, watch?: Watch): Promise<StoredObject> {
-  const response = await storedResponse(write, new Map(), watch);
+/** Returns the query with which a read finds the object of a write. Throws `LogicalError` if a field is invalid. */
+export function selectingQuery(
+  { match }: Target,
+  request: Pick<LogicalRequest, "operation" | "body" | "query">,
+): CoreRequest["query"] {
+  const names = match?.route.comparison?.selectedBy;
+  if (match === undefined || names === undefined) return new Map();
+  const fields = fieldsOf(match, request);
+  return new Map(names.map((name) => [name, [String(fields.get(name) ?? "")]]));
+}
+
+/** `query` is that of the read. `watch` gets the path of each row that an engine reads. */
+export async function storedObject(
+  write: InspectedWrite,
+  { query = new Map(), watch }: { readonly query?: CoreRequest["query"]; readonly watch?: Watch } = {},
+): Promise<StoredObject> {
+  const response = await storedResponse(write, query, watch);
   return typeof response === "string" ? response : response.isFound ? response.data : "absent";
 }
 
-/** Works like `storedObject` for a read with a query, and keeps the body of a 404, such as the number of a deleted version. */
+/** Works like `storedObject`, and keeps the body of a 404, such as the number of a deleted version. */
 export async function storedResponse(
   write: InspectedWrite,
   query: CoreRequest["query"],
@@ -163,7 +177,7 @@ export async function storedResponse(
  */
 export async function storedRows(write: InspectedWrite, target: EngineTarget): Promise<readonly Uint8Array[]> {
   const paths = new Set<string>();
-  if (hasPlainRead(target)) await storedObject(write, (path) => paths.add(path));
+  if (hasPlainRead(target)) await storedObject(write, { watch: (path) => paths.add(path) });
   else paths.add(target.below);
   const storage = write.services.mounts.storage(write.tx, target.engine);
   return [...paths].flatMap((path) => storage.get(path) ?? []);

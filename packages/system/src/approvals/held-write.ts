@@ -7,6 +7,7 @@ import {
   type InspectedWrite,
   type InspectorServices,
   type StoredObject,
+  selectingQuery,
   sourceOf,
   storedObject,
 } from "@strongroom/core/pipeline";
@@ -101,7 +102,9 @@ export async function heldWrite(
   if (route === undefined || !isWrite(held)) return undefined;
   const write = { route, fields: fieldsOf(target), operation: held.subject.operation, body: bodyOf(payload) };
   const object = atObject(inspected, write.operation, write.body);
-  const stored = await storedObject(object);
+  const stored = await storedObject(object, {
+    query: selectingQuery(target, { ...write, query: new Map(payload.query) }),
+  });
   const size = (payload.body?.length ?? 0) + (typeof stored === "string" ? 0 : stored.bytes().length);
   await tx.pacer.step(size);
   const whole = wholeWrite(write, object, payload);

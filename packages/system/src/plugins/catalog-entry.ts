@@ -34,10 +34,9 @@ export function catalogEntryPath(services: Services): SystemPath {
     pattern: "plugins/catalog/:type/:name",
     access: "sudo",
     effect: "setting",
-    // A read without a query shows another version than the one that is written.
-    comparison: { uncompared: ["version", "sha256", "command", "args"] },
-    source: (tx, fields) =>
-      readPlugin(namespaceKeys, tx, pluginNameOf(fields)).versions.map(({ version, sha256 }) => [version, sha256]),
+    rewrite: "whole",
+    // A read spells the version in its canonical form.
+    comparison: { selectedBy: ["version"], uncompared: ["version"] },
     trash: trashedPluginKind(services),
     fields: {
       ...NAME_FIELDS,

@@ -7,6 +7,8 @@ import { type BackendFactory, defineBackend, definePath } from "@strongroom/logi
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type MemoryCluster, openCluster } from "../testing/memory-cluster.ts";
+import { setApprovers } from "../testing/scenes/approvals.ts";
+import { bodyOf, type CallOptions, wrapOf } from "../testing/test-node.ts";
 
 const PROGRAM = "#!/bin/sh\n";
 const sha256 = hash("sha256", PROGRAM);
@@ -89,6 +91,35 @@ describe("a registration", () => {
     });
     expect(await world.data("list", "sys/plugins/catalog/database/")).toEqual({ keys: ["ledger", "own-driver"] });
     expect(await world.read("sys/plugins/catalog/secret/kv")).toMatchObject({ builtin: true });
+  });
+
+  it("shows approvers what it changes in its own version", async () => {
+    writeFileSync(fileAt("other"), "another program", { mode: 0o755 });
+    await register({ version: "v1.0.0", args: ["-a"] });
+    await world.policy(
+      "own",
+      `path "${ENTRY}" { capabilities = ["read", "update", "delete", "sudo"]
+         control_group = { factor "sec" { controlled_capabilities = ["update", "delete"]
+           identity { group_names = ["security"] approvals = 1 } } } }
+       path "sys/control-group/*" { capabilities = ["update"] }`,
+    );
+    for (const name of ["ann", "bob"]) await world.person(name, ["own"]);
+    await setApprovers(world, "bob");
+    const shown = async (operation: "update" | "delete", options: CallOptions) => {
+      const { accessor } = wrapOf(await world.callAs("ann", operation, ENTRY, options));
+      const request = await world.callAs("bob", "update", "sys/control-group/request", { body: { accessor } });
+      const { entries } = (bodyOf(request) as { change: { entries: { name: string; kind: string }[] } }).change;
+      return Object.fromEntries(entries.map(({ name, kind }) => [name, kind]));
+    };
+    const other = { command: "other", sha256: hash("sha256", "another program") };
+    expect(await shown("update", { body: { ...other, version: "1.0" } })).toEqual({
+      version: "written",
+      sha256: "changed",
+      command: "changed",
+      args: "removed",
+    });
+    expect(await shown("update", { body: { ...other, version: "v2.0.0" } })).toMatchObject({ sha256: "added" });
+    expect(await shown("delete", { query: new Map([["version", ["v1.0.0"]]]) })).toMatchObject({ sha256: "removed" });
   });
 
   it("is refused for a wrong field or file, and stores nothing", async () => {
