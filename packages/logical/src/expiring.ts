@@ -21,6 +21,8 @@ export interface JobSubject extends Reported {
   readonly rotatesRoot?: true;
   /** The job replaces a password that clients get, and a write to this path does the same. A restored one may be dead. */
   readonly rotatedAt?: string | undefined;
+  /** The rotation needs a plugin, which does not run on hold. */
+  readonly needsPlugin?: boolean;
 }
 
 /** The certificate of a CA. */

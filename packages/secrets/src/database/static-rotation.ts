@@ -9,7 +9,7 @@ import {
   rotationFreeMs,
 } from "@strongroom/logical";
 import { changeExposure, isMarked } from "../common/exposures.ts";
-import { requireAllowed, requireConnection } from "./connection-row.ts";
+import { CONNECTIONS, requireAllowed, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { waitForConsumers } from "./consumer-wait.ts";
 import { credentialFor, newSecretLater } from "./credentials.ts";
@@ -132,12 +132,13 @@ export function staticRoleJob(connections: Connections): JobKind {
   return {
     rows: STATIC_ROLES.folder,
     subject(storage, name) {
-      const { loginError, waitsFor } = STATIC_ROLES.read(storage, name) ?? {};
-      const rotatedAt = `rotate-role/${name}`;
+      const { loginError, waitsFor, connection } = STATIC_ROLES.read(storage, name) ?? {};
+      const needsPlugin = connection !== undefined && CONNECTIONS.read(storage, connection)?.forwarded !== undefined;
+      const rotation = { rotatedAt: `rotate-role/${name}`, needsPlugin };
       // A consumer may read static-creds/, and must learn nothing about the others.
       if (waitsFor !== undefined)
-        return { paths: [`static-roles/${name}`], kind: "waiting_rotation", error: waitsFor, rotatedAt };
-      return { paths: [`static-roles/${name}`, `static-creds/${name}`], error: loginError, rotatedAt };
+        return { paths: [`static-roles/${name}`], kind: "waiting_rotation", error: waitsFor, ...rotation };
+      return { paths: [`static-roles/${name}`, `static-creds/${name}`], error: loginError, ...rotation };
     },
     plan: (storage, name, nowMs) => {
       const role = STATIC_ROLES.read(storage, name);

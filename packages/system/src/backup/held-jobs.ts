@@ -46,7 +46,8 @@ export function passwordTask({ namespace, mount, subject, dueMs }: DueJob): read
   }
   if (subject?.rotatedAt === undefined) return [];
   const path = namespace + mount + subject.rotatedAt;
-  const remedy = `Its rotation was due, so it may hand out a dead password: strongroom write -f ${shellQuoted(path)}`;
+  const when = subject.needsPlugin ? ". No plugin runs on hold, so rotate it after the release" : "";
+  const remedy = `Its rotation was due, so it may hand out a dead password${when}: strongroom write -f ${shellQuoted(path)}`;
   return [{ kind: "password", path, remedy, time: formatTimestamp(dueMs) }];
 }
 
