@@ -38,7 +38,7 @@ export interface PluginDatabaseConnection {
 
 export interface PluginUser {
   readonly username: string;
-  /** With their placeholders, which the plugin fills. */
+  /** The statements keep their placeholders, which the plugin fills. */
   readonly statements: readonly string[];
 }
 

@@ -57,7 +57,7 @@ export interface PluginRows {
 export interface PluginSystem {
   /** Returns the current values, because a mount can be tuned and moved while it runs. */
   settings(): {
-    /** As in policies: `auth/jwt/`. */
+    /** The mount's path as policies name it, such as `auth/jwt/`. */
     readonly path: string;
     readonly defaultLeaseTtlSeconds: number;
     readonly maxLeaseTtlSeconds: number;

@@ -6,7 +6,7 @@ import { isAbsolute, join, relative, sep } from "node:path";
 
 interface Program {
   readonly command: string;
-  /** In lower-case hex. */
+  /** The program's hash, in lower-case hex. */
   readonly sha256: string;
 }
 

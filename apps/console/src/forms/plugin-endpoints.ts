@@ -83,7 +83,7 @@ function fieldsOf(properties: readonly (readonly [string, Json])[]): Fields {
 }
 
 function schemaOf(property: JsonObject): Schema {
-  // Older releases of the SDK describe a duration as a number of seconds.
+  // A plugin keeps the SDK that it was built with, and some releases of that describe a duration as a number of seconds.
   const isDuration = ["duration", "seconds"].includes(textAt(property, "format"));
   const type = isDuration ? "string" : TYPES.find((each) => each === property["type"]);
   const choices = listAt(property, "enum").filter((choice) => typeof choice === "string" || typeof choice === "number");

@@ -5,7 +5,7 @@ import { Networks } from "@strongroom/runtime";
 import { check, storedObject } from "./checks.ts";
 import { secondsOf } from "./durations.ts";
 
-/** In the order of their numbers in the protocol. */
+/** The types of tokens, in the order of their numbers in the protocol. */
 export const TOKEN_TYPES: readonly TokenType[] = ["default", "service", "batch", "default-service", "default-batch"];
 
 const MAX_NAME_LENGTH = 1024;

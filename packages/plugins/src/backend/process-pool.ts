@@ -15,7 +15,7 @@ export interface ProcessShare {
 
 interface Shared {
   readonly supervisor: PluginSupervisor<PluginProcess>;
-  /** In the order of their arrival. */
+  /** The mounts that use the process, in the order of their arrival. */
   readonly users: Set<symbol>;
 }
 

@@ -78,7 +78,7 @@ export class Session {
     const { err: failure } = await process.call(Backend.method.initialize, {}, options);
     if (this.#storage.hasFailed) throw this.#notSetUp("its rows could not be read");
     if (failure !== undefined && failure.errType !== ERROR_TYPE.unsupportedOperation) {
-      // The mount serves all the same, as in Vault. Otherwise nobody could correct the settings that cause this.
+      // The mount serves all the same, as in Vault. Otherwise no operator could correct the settings that cause this.
       this.#logger.warn("a plugin could not initialize its mount", { error: this.#shown(failure.errMsg) });
     }
     return { sudo, unauthenticated };

@@ -24,10 +24,9 @@ export const PEER_NAME = "localhost";
 /** It ends with its process, and must not depend on a clock that may be set meanwhile. */
 const VALIDITY = { notBeforeMs: DAY_MS, notAfterMs: Date.UTC(9999, 0) };
 
+/** The host's certificate and its private key, both in PEM. */
 export interface HostIdentity {
-  /** In PEM. */
   readonly certificate: string;
-  /** In PEM. */
   readonly key: string;
 }
 

@@ -38,7 +38,7 @@ export function registrationOf(fields: Fields<typeof REGISTRATION_FIELDS>): Regi
   if (isBuiltInVersion(version)) throw invalidField('only built-in plugins have "builtin" in their version');
   const sha256 = fields.get("sha256").toLowerCase();
   if (!SHA256.test(sha256)) throw invalidField("sha256 must have 64 hexadecimal digits: sha256sum prints them");
-  // Vault's older clients put the arguments into the command.
+  // Vault's API takes the arguments in either field.
   const [command = "", ...inline] = fields
     .get("command")
     .split(" ")

@@ -55,7 +55,7 @@ export async function decide(
   return chosen;
 }
 
-/** Throws `LocalError` if the target does not exist, and nobody has said or can be asked to create it. */
+/** Throws `LocalError` if the target does not exist, -create is missing, and the command will not ask for a confirmation. */
 export function requireTarget(terminal: Terminal, plan: Plan, { create, yes }: Wishes): void {
   if (!plan.isNew || create || (!yes && terminal.ask !== undefined)) return;
   const to = withoutControls(nameOf(plan.to));
