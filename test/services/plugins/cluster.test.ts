@@ -13,6 +13,7 @@ import { GrpcClient, LogicalService, Operation } from "@strongroom/proto";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { WebSocket } from "ws";
 import { CALM_PACE, configure, createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 import { installPlugins, readJournal } from "./programs.ts";
@@ -125,6 +126,22 @@ describe("a plugin on three nodes", () => {
       deadline: Date.now() + 60_000,
     });
     expect(JSON.parse(fromUtf8(body))).toMatchObject({ data: { data: { word: "hello" } } });
+  }, 120_000);
+
+  it("reports a lease and its end over a WebSocket", async () => {
+    const token = (await send(1, "POST auth/token/create", {})).auth?.client_token ?? "";
+    const { lease_id } = await send(1, "GET vendor/creds/app", undefined, token);
+    const url = `${cluster.nodes[2]?.apiAddress.replace("https", "wss")}/v1/sys/leases/watch`;
+    const socket = new WebSocket(url, {
+      ca: readFileSync(cluster.caCertificateFile),
+      headers: { "X-Vault-Token": token },
+    });
+    onTestFinished(() => socket.terminate());
+    const messages: unknown[] = [];
+    socket.on("message", (message: Buffer) => messages.push(JSON.parse(String(message))));
+    await expect.poll(() => messages, WAIT).toContainEqual({ type: "live", lease_id });
+    await send(0, "POST sys/leases/revoke", { lease_id });
+    await expect.poll(() => messages, WAIT).toContainEqual(expect.objectContaining({ type: "ended", lease_id }));
   }, 120_000);
 
   it("loses no acknowledged write, and takes no ticket twice", async () => {

@@ -1,11 +1,11 @@
-import type { PluginAnswer } from "@strongroom/logical";
-import { fromUtf8 } from "@strongroom/runtime";
+import { codeOf, fromBase32, type PluginAnswer, periodAt } from "@strongroom/logical";
+import { fromUtf8, present } from "@strongroom/runtime";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { type MemoryPlugins, type PluginScene, pluginScene } from "../testing/memory-plugins.ts";
 import { setApprovers } from "../testing/scenes/approvals.ts";
 import { addTenant } from "../testing/scenes/tenants.ts";
-import { bodyOf, type CallOptions, wrapOf } from "../testing/test-node.ts";
+import { authOf, bodyOf, type CallOptions, wrapOf } from "../testing/test-node.ts";
 
 let cluster: MemoryCluster;
 let plugins: MemoryPlugins;
@@ -233,6 +233,22 @@ describe("a request to a plugin", () => {
     expect(own.toSorted()).toEqual(["/auth/vendor/creds/{role}", "/vendor/creds/{role}"]);
   });
 
+  it("meets the budget of its tenant's responses", async () => {
+    ({ cluster } = await pluginScene({ limits: { responses: 1_000_000 } }));
+    const tenant = { token: await addTenant(cluster, "a/") };
+    await cluster.fill({
+      "a/sys/mounts/vendor": { type: "vendor" },
+      "a/vendor/data/large": { value: "x".repeat(300_000) },
+    });
+    const { responses } = cluster.node.dependencies.budgets;
+    const other = { tenant: "other", client: "" };
+    responses.add(other, 600_000);
+    expect(await cluster.code("read", "a/vendor/data/large", tenant)).toMatch(/^overloaded.*limits.response_memory/);
+    responses.add(other, -600_000);
+    expect(await cluster.code("read", "a/vendor/data/large", tenant)).toBe("ok");
+    expect(responses.used).toBeCloseTo(0);
+  });
+
   it("has rows and an instance of its own in a namespace", async () => {
     const token = await addTenant(cluster, "a/");
     await cluster.write("a/sys/mounts/vendor", { type: "vendor" }, { token });
@@ -348,6 +364,42 @@ describe("the login of a plugin", () => {
     await logIn({ username: "bob" });
     await cluster.write(`sys/locked-users/${await cluster.accessor("vendor")}/unlock/ada`);
     await logIn();
+  });
+
+  it("gives its token only after a second factor, and is asked once for each login", async () => {
+    const { entityId: entity_id } = await logIn();
+    const { method_id } = await cluster.write<{ method_id: string }>("identity/mfa/method/totp", { issuer: "Shop" });
+    const { url } = await cluster.write<{ url: string }>("identity/mfa/method/totp/admin-generate", {
+      method_id,
+      entity_id,
+    });
+    await cluster.write("identity/mfa/login-enforcement/all", {
+      mfa_method_ids: [method_id],
+      auth_method_types: ["vendor"],
+    });
+    const secret = present(fromBase32(new URL(url).searchParams.get("secret") ?? ""), "the URL has the secret");
+    const settings = { secret, algorithm: "SHA1", digits: 6, periodSeconds: 30 } as const;
+    const nextCode = (): string => {
+      cluster.time.advance(30_000);
+      return codeOf(settings, periodAt(settings, cluster.time.wallMs()));
+    };
+    plugins.calls.length = 0;
+
+    const first = await logIn();
+    expect(first.token).toBe("");
+    const body = { mfa_request_id: first.mfaRequirement?.requestId, mfa_payload: { [method_id]: [nextCode()] } };
+    expect(authOf(await cluster.call("update", "sys/mfa/validate", { token: null, body })).entityId).toBe(entity_id);
+
+    const withCode = (code: string) =>
+      cluster.logIn(
+        "auth/vendor/login",
+        { username: "ada", password: "pw" },
+        { token: null, headers: { "x-vault-mfa": [`${method_id}:${code}`] } },
+      );
+    await expect(withCode("0")).rejects.toThrow();
+    const { token } = await withCode(nextCode());
+    expect(await cluster.code("update", "auth/token/renew-self", { token })).toBe("ok");
+    expect(plugins.requests).toHaveLength(3);
   });
 
   it("meets the rate limit of its role before the plugin is called", async () => {
