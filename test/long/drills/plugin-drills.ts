@@ -1,24 +1,28 @@
-/** The drill of the catalog of plugins. */
+/** The drills of plugins. */
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { installPlugins } from "../../services/plugins/programs.ts";
 import type { Drill } from "./drill.ts";
 import { ONE_NODE, startAlone } from "./plans.ts";
+import type { SitePlan } from "./site.ts";
 
 /** Nothing mounts it, so it never runs. */
 const PROGRAM = "#!/bin/sh\n";
 
+const WITH_PLUGINS: SitePlan = {
+  ...ONE_NODE,
+  prepare(site) {
+    site.configure(0, {}, { plugin_directory: join(site.directory, "plugins") });
+    return startAlone(site);
+  },
+};
+
 const lostProgram: Drill = {
   name: "a node loses the program of a plugin",
   kinds: ["plugin_file_missing"],
-  plan: {
-    ...ONE_NODE,
-    prepare(site) {
-      site.configure(0, {}, { plugin_directory: join(site.directory, "plugins") });
-      return startAlone(site);
-    },
-  },
+  plan: WITH_PLUGINS,
   async run(site, onCall) {
     const file = join(site.directory, "plugins/badges");
     mkdirSync(join(site.directory, "plugins"));
@@ -38,4 +42,26 @@ const lostProgram: Drill = {
   },
 };
 
-export const PLUGIN_DRILLS: readonly Drill[] = [lostProgram];
+const failingPlugin: Drill = {
+  name: "a new registration keeps a mounted plugin from starting",
+  kinds: ["plugin_failing"],
+  plan: WITH_PLUGINS,
+  async run(site, onCall) {
+    const { "test-plugin": sha256 } = await installPlugins(join(site.directory, "plugins"), "test-plugin");
+    const register = (...args: string[]) =>
+      site.write("sys/plugins/catalog/secret/badges", { command: "test-plugin", sha256, args });
+    await register();
+    await site.write("sys/mounts/badges", { type: "badges" });
+    await register("-start=exit");
+    const remedy = await onCall.paged("plugin_failing");
+    assert.match(remedy.finding, /secret\/badges.*did not start/);
+    remedy.says("Find the reason in this node's log");
+    assert.match(site.cluster.lastLogLines(0), /the test plugin refuses to start/);
+    remedy.says("Register a program, arguments and variables that work");
+    await register();
+    await remedy.cleared();
+    await site.write("badges/counter", {});
+  },
+};
+
+export const PLUGIN_DRILLS: readonly Drill[] = [lostProgram, failingPlugin];

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { writeRehearsal } from "@strongroom/core/common";
-import type { DatabasePlugins, PluginUser } from "@strongroom/logical";
+import { boundedWait, type DatabasePlugins, type PluginUser, type RegisteredPlugin } from "@strongroom/logical";
 import { SERVICE_PASSWORD, Service } from "@strongroom/network/testing";
 import { PluginDatabases, PluginRuntime } from "@strongroom/plugins";
 import { lineLogger, MetricsRegistry, present } from "@strongroom/runtime";
@@ -24,6 +24,17 @@ const directory = mkdtempSync(join(tmpdir(), "plugins-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 const hashes = await installPlugins(directory, "test-plugin", "vault-plugin-database-redis");
 const ROOT_PASSWORD = "root-sesame-1";
+const FILES: RegisteredPlugin = {
+  type: "database",
+  name: "files",
+  version: "",
+  command: "test-plugin",
+  sha256: hashes["test-plugin"],
+  args: [],
+  env: [],
+  isPinned: false,
+  revision: "1",
+};
 
 type Login = Record<"username" | "password", string>;
 
@@ -298,6 +309,22 @@ describe("a database plugin", () => {
     await until(() => running().length === 0);
   });
 
+  it("has advice on hold that works after the release", async () => {
+    const { cluster, connection, passwordOf } = await newFiles();
+    writeFileSync(join(connection.directory, "shop"), "first");
+    await cluster.write("db/static-roles/shop", { db_name: "main", username: "shop", rotation_period: "1h" });
+    cluster.time.advance(3_601_000);
+    writeFileSync(join(connection.directory, "shop"), "from the old cluster");
+    await runTransaction(cluster.store, (tx) => hold(tx, cluster), { mode: "write", deadlineMs: Infinity });
+    expect((await cluster.read("sys/storage/raft/hold"))["tasks"]).toMatchObject([
+      { kind: "not reconciled" },
+      { remedy: expect.stringContaining("after the release: strongroom write -f 'db/rotate-role/shop'") },
+    ]);
+    await cluster.call("delete", "sys/storage/raft/hold");
+    await cluster.write("db/rotate-role/shop");
+    expect(await cluster.read("db/static-creds/shop")).toMatchObject({ password: passwordOf("shop") });
+  });
+
   it.each([
     ["on hold", hold, "runs no plugin until"],
     ["in a rehearsal", rehearse, "cut-over"],
@@ -307,6 +334,34 @@ describe("a database plugin", () => {
     expect(await cluster.code("read", "db/creds/app")).toContain(reason);
     expect(await cluster.code("update", "db/config/main", { body: {} })).toContain(reason);
     expect(starts()).toEqual([]);
+  });
+});
+
+describe("a database plugin whose changes hang", () => {
+  it("is replaced after three timeouts in a row", async () => {
+    const { runtime } = newRuntime();
+    onTestFinished(() => runtime.close());
+    const users = mkdtempSync(join(directory, "users-"));
+    const journal = `${users}.journal`;
+    writeFileSync(join(users, "root"), ROOT_PASSWORD);
+    const connection = new PluginDatabases(runtime).connect({
+      mountUuid: "m",
+      plugin: { ...FILES, args: [`-journal=${journal}`] },
+      settings: { directory: users, username: "root", password: ROOT_PASSWORD },
+      secrets: [],
+      logsIn: true,
+    });
+    const count = (wanted: string) => readJournal(journal).filter(({ event }) => event === wanted).length;
+    for (const nth of [1, 2, 3]) {
+      const wait = new AbortController();
+      const dropped = connection.dropUser({ username: "a", statements: ["fault hang"] }, boundedWait(wait.signal));
+      await until(() => count("fault hang") === nth);
+      wait.abort();
+      await expect(dropped).rejects.toThrow("did not answer in time");
+    }
+    expect(count("start")).toBe(1);
+    await connection.open(boundedWait(new AbortController().signal));
+    expect(count("start")).toBe(2);
   });
 });
 
@@ -352,9 +407,7 @@ describe("the engine with a plugin", () => {
     existsSync(join(users, username)) && readFileSync(join(users, username), "utf8") === password;
 
   beforeAll(async () => {
-    const program = { command: "test-plugin", sha256: hashes["test-plugin"], args: [], env: [] };
-    const plugin = { type: "database", name: "files", version: "", ...program, isPinned: false, revision: "1" };
-    Object.assign(mount.storage, { findPlugin: () => plugin });
+    Object.assign(mount.storage, { findPlugin: () => FILES });
     for (const name of ["root", "batch"]) writeFileSync(join(users, name), ROOT_PASSWORD);
     const login = { username: "root", password: ROOT_PASSWORD };
     await trials.must("POST config/main", { plugin_name: "files", directory: users, ...login, allowed_roles: "*" });
@@ -371,8 +424,8 @@ describe("the engine with a plugin", () => {
   faultContract({ covers: "database/drivers/plugin", proxy, operations });
 });
 
-function hold(tx: Transaction): void {
-  tx.put(HOLD_KEY, 0, encodeHold({ snapshotMs: 1000, restoredMs: 2000 }));
+function hold(tx: Transaction, { store }: MemoryCluster): void {
+  tx.put(HOLD_KEY, 0, encodeHold({ snapshotMs: 1000, restoredMs: Math.floor(store.logTimeMs()) }));
 }
 
 function rehearse(tx: Transaction, { node }: MemoryCluster): void {

@@ -140,6 +140,15 @@ describe("a plugin with a fault", { timeout: SERVICE_START_MS }, () => {
     await expectOthersToGoOn();
     await waitFor(() => !readJournal(journalOf(name)).some(({ pid }) => isRunning(pid)));
   });
+
+  it("raises a condition while it refuses to set up its mount", async () => {
+    await enable("stubborn");
+    await ask("PUT", "sys/plugins/catalog/secret/stubborn", { command: "test-plugin", sha256, args: ["-setup=error"] });
+    await waitFor(async () =>
+      /plugin_failing.*secret\/stubborn/.test(JSON.stringify(await ask("GET", "sys/conditions"))),
+    );
+    await ask("DELETE", "sys/mounts/stubborn");
+  });
 });
 
 describe("what a plugin gets and gives", { timeout: SERVICE_START_MS }, () => {

@@ -35,7 +35,12 @@ function newRuntime(timers: Timers = nodeTimers) {
   const world = { clock: nodeClock, random: nodeRandom, entropy: nodeEntropy };
   const runtime = new PluginRuntime({ ...world, timers, logger, metrics, directory });
   onTestFinished(() => runtime.close());
-  return { runtime, log, metricsText: () => metricsText([metrics.snapshot()]) };
+  return {
+    runtime,
+    log,
+    metricsText: () => metricsText([metrics.snapshot()]),
+    conditions: () => metrics.snapshot().conditions,
+  };
 }
 
 /** Real timers that run `factor` times as fast. */
@@ -126,6 +131,19 @@ describe("the process of a plugin", () => {
     expect(metricsText()).toMatch(/strongroom_plugin_dropped_lines_total\S* \d{4}/);
   });
 
+  it("is killed if it is frozen, before its call times out", async () => {
+    const time = new VirtualTime();
+    const { runtime } = newRuntime(time);
+    const plugin = await PluginProcess.start(PLUGIN, runtime);
+    process.kill(plugin.pid, "SIGSTOP");
+    const failure = play(plugin, "", 3_600_000).catch((error: Error) => error.message);
+    await until(() => {
+      time.advance(1000);
+      return !plugin.isRunning;
+    });
+    expect(await failure).toContain("was killed because it no longer answered");
+  });
+
   it("is killed at its stop if it is frozen", async () => {
     const { runtime } = newRuntime();
     const plugin = await PluginProcess.start(PLUGIN, runtime);
@@ -175,6 +193,19 @@ describe("the supervisor of a plugin", () => {
     await supervisor.stop();
     expect(existsSync(`/proc/${second.pid}`)).toBe(false);
     await expect(supervisor.current()).rejects.toThrow("was stopped");
+  });
+
+  it("raises a condition at the third failure, without the plugin's own words", async () => {
+    const time = new VirtualTime();
+    const { runtime, conditions } = newRuntime(time);
+    const supervisor = new PluginSupervisor({ ...PLUGIN, args: ["-start=exit"] }, runtime, async () => {});
+    for (let failures = 0; failures < 3; failures++) {
+      expect(conditions()).toEqual([]);
+      await expect(supervisor.current()).rejects.toThrow("refuses to start");
+      time.advance(1000);
+    }
+    const subject = { name: "database/files v1.0.0", detail: "the plugin files v1.0.0 did not start" };
+    expect(conditions()).toMatchObject([{ kind: { name: "plugin_failing" }, subjects: [subject] }]);
   });
 
   it("makes each pause longer, and can start again by itself", async () => {

@@ -8,6 +8,7 @@ import type {
   PluginPaths,
 } from "@strongroom/logical";
 import { asError, backoffMs, LogicalError, MINUTE_MS, sleep, untilAborted } from "@strongroom/runtime";
+import { HangCount } from "../process/hang-count.ts";
 import { PluginError } from "../process/plugin-error.ts";
 import type { PluginRuntime } from "../process/plugin-runtime.ts";
 import { InvalidAnswer } from "./checks.ts";
@@ -15,12 +16,6 @@ import type { ProcessShare } from "./process-pool.ts";
 import { Session } from "./session.ts";
 
 const PAUSE = { minMs: 250, maxMs: MINUTE_MS };
-
-/**
- * A deadlocked plugin still passes its health check. It counts as hanging after this many timeouts without an answer
- * between them. Calls that waited at the same time count once, because one slow system delays them all.
- */
-const TIMEOUTS_OF_A_HANG = 3;
 
 /** Only these run the handlers in which a plugin takes its locks. */
 const SHOWS_LIFE: ReadonlySet<PluginCall["kind"]> = new Set(["request", "renew", "revoke", "renew-login"]);
@@ -34,9 +29,9 @@ export class Instance implements PluginInstance {
   readonly #mount: PluginMount;
   readonly #runtime: PluginRuntime;
   readonly #ending = new AbortController();
+  readonly #hangs = new HangCount();
   #state: State;
   #life: Promise<void> = Promise.resolve();
-  #timeouts = 0;
 
   constructor(name: string, share: ProcessShare, mount: PluginMount, runtime: PluginRuntime) {
     this.#name = name;
@@ -61,20 +56,17 @@ export class Instance implements PluginInstance {
   async call(call: PluginCall, timeoutMs: number): Promise<PluginAnswer> {
     const state = this.#state;
     if (state.session === undefined) return notRunning(state.reason);
-    const timeoutsBefore = this.#timeouts;
+    const { mark } = this.#hangs;
     try {
       const answer = await state.session.call(call, timeoutMs);
       // The plugin has lost its rows meanwhile, so its error may be about a write that still commits.
       if (answer.kind === "error" && this.#state !== state) {
         return unknownOutcome(`the plugin ${this.#name} was stopped during the call`);
       }
-      if (SHOWS_LIFE.has(call.kind)) this.#timeouts = 0;
+      if (SHOWS_LIFE.has(call.kind)) this.#hangs.reset();
       return answer;
     } catch (error) {
-      const isNewTimeout =
-        error instanceof PluginError && error.reason === "timed_out" && this.#timeouts === timeoutsBefore;
-      if (isNewTimeout && ++this.#timeouts === TIMEOUTS_OF_A_HANG)
-        state.session.process.kill("its calls do not return");
+      if (this.#hangs.isHang(error, mark)) state.session.process.kill("its calls do not return");
       return this.#failureOf(error);
     }
   }
@@ -92,10 +84,13 @@ export class Instance implements PluginInstance {
       this.specialPaths = await session.open(signal);
       signal.throwIfAborted();
     } catch (error) {
+      // The supervisor reports a process that has ended.
+      if (session.process.isRunning && !signal.aborted)
+        this.#runtime.failures.failed(session.process.program, "it has not set up one of its mounts");
       await session.close();
       throw error;
     }
-    this.#timeouts = 0;
+    this.#hangs.reset();
     this.#state = { session };
     return session;
   }

@@ -12,6 +12,7 @@ import {
 } from "@strongroom/logical";
 import { Database } from "@strongroom/proto/plugins";
 import { untilAborted, utf8 } from "@strongroom/runtime";
+import { HangCount } from "../process/hang-count.ts";
 import { notRunning, PluginError } from "../process/plugin-error.ts";
 import type { PluginProcess } from "../process/plugin-process.ts";
 import type { CallOptions } from "../process/unary-client.ts";
@@ -43,6 +44,7 @@ let lastMultiplexId = 0;
 export class DatabaseInstance implements PluginDatabaseConnection {
   readonly #target: PluginTarget;
   readonly #pool: SlotPool;
+  readonly #hangs = new HangCount();
   /** The slot of a plugin that serves only one instance in each process. */
   #own: ProcessSlot | undefined;
   #session: Session | undefined;
@@ -116,11 +118,17 @@ export class DatabaseInstance implements PluginDatabaseConnection {
     credential: PluginCredential | undefined,
     send: (process: PluginProcess, options: CallOptions) => Promise<T>,
   ): Promise<T> {
-    return this.#inSession(wait, async ({ process, multiplexId }) => {
+    return this.#inSession(wait, async ({ process, multiplexId }, slot) => {
+      const { mark } = this.#hangs;
       const forget = credential?.type === "password" ? process.secrets.add(credential.value) : undefined;
       try {
-        return await send(process, { multiplexId, timeoutMs: CALL_LIMIT_MS, signal: wait.signal });
+        const answer = await send(process, { multiplexId, timeoutMs: CALL_LIMIT_MS, signal: wait.signal });
+        this.#hangs.reset();
+        return answer;
       } catch (error) {
+        // The database may only be slow, so the calls of other connections can finish in the old process.
+        if (this.#hangs.isHang(error, mark)) slot.retire();
+        else if (error instanceof PluginError && error.reason === "refused") this.#hangs.reset();
         throw error instanceof PluginError ? new DatabasePluginError(failureOfChange(error), error) : error;
       } finally {
         forget?.();
@@ -129,13 +137,13 @@ export class DatabaseInstance implements PluginDatabaseConnection {
   }
 
   /** Runs `work` once a process has the settings. */
-  async #inSession<T>({ signal }: Wait, work: (session: Session) => Promise<T>): Promise<T> {
+  async #inSession<T>({ signal }: Wait, work: (session: Session, slot: ProcessSlot) => Promise<T>): Promise<T> {
     const late = () => notRunning(this.#target.plugin, { reason: "timed_out", happened: "has not connected in time" });
     try {
-      return await this.#inProcess(signal, async (process) => {
+      return await this.#inProcess(signal, async (process, slot) => {
         const session = this.#session?.process === process ? this.#session : this.#begin(process);
         await untilAborted(session.credentialTypes, signal, late);
-        return work(session);
+        return work(session, slot);
       });
     } catch (error) {
       if (!(error instanceof PluginError)) throw error;
@@ -144,12 +152,12 @@ export class DatabaseInstance implements PluginDatabaseConnection {
   }
 
   /** Only a running process says whether it serves several instances. One that does not belongs to the first that claims it. */
-  #inProcess<T>(signal: AbortSignal, work: (process: PluginProcess) => Promise<T>): Promise<T> {
+  #inProcess<T>(signal: AbortSignal, work: (process: PluginProcess, slot: ProcessSlot) => Promise<T>): Promise<T> {
     if (this.#own?.isRetired) this.#own = undefined;
     const slot = this.#own ?? this.#pool.sharedSlot(this.#target);
     return slot.use(signal, (process) => {
       if (!process.isMultiplexed && this.#own === undefined && this.#pool.claim(this.#target, slot)) this.#own = slot;
-      return process.isMultiplexed || this.#own === slot ? work(process) : this.#inProcess(signal, work);
+      return process.isMultiplexed || this.#own === slot ? work(process, slot) : this.#inProcess(signal, work);
     });
   }
 
@@ -166,6 +174,7 @@ export class DatabaseInstance implements PluginDatabaseConnection {
     const session = { process, multiplexId, credentialTypes, forgetSecrets };
     credentialTypes.catch(() => this.#end(session));
     this.#session = session;
+    this.#hangs.reset();
     return session;
   }
 

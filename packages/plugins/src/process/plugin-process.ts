@@ -11,7 +11,7 @@ import { status } from "@grpc/grpc-js";
 import type { PluginEntry } from "@strongroom/logical";
 import { serialize } from "@strongroom/proto";
 import { PluginMultiplexing } from "@strongroom/proto/plugins";
-import { asError, orUndefined, sleep, untilAborted } from "@strongroom/runtime";
+import { asError, type Cancel, orUndefined, sleep, untilAborted } from "@strongroom/runtime";
 import type { Route } from "./callback-server.ts";
 import { type CallFailure, MAX_MESSAGE_BYTES } from "./grpc-wire.ts";
 import { parseHandshake } from "./handshake.ts";
@@ -27,6 +27,8 @@ const START_LIMIT_MS = 20_000;
 const STOP_LIMIT_MS = 2000;
 /** A deadline has whole milliseconds. */
 const ROUNDING_MS = 2;
+/** A frozen process is found after this silence and the limit of the health check, long before its calls time out. */
+const SILENCE_MS = 2000;
 const MAX_DETAIL_LENGTH = 1000;
 
 type Unary<I, O> = DescMethod & { readonly methodKind: "unary"; readonly input: I; readonly output: O };
@@ -48,6 +50,8 @@ export class PluginProcess {
   #state: State = { kind: "running" };
   #isMultiplexed = false;
   #healthCheck: Promise<void> | undefined;
+  readonly #calls = { begun: 0, ended: 0 };
+  #cancelWatch: Cancel | undefined;
 
   /** Resolves when the plugin answers. Throws `PluginError`, and then leaves no process. */
   static start(program: PluginEntry, runtime: PluginRuntime, signal?: AbortSignal): Promise<PluginProcess> {
@@ -133,6 +137,8 @@ export class PluginProcess {
     const { clock } = this.#runtime.parts;
     const encoded = serialize(method.input, create<I>(method.input, request));
     const startMs = clock.monotonicMs();
+    this.#calls.begun += 1;
+    this.#watchSilence();
     let answer: Buffer;
     try {
       answer = await this.#channel.call(method, encoded, options);
@@ -142,6 +148,7 @@ export class PluginProcess {
       const { code, message: details } = error as CallFailure;
       throw await this.#explain({ code: isLate ? status.DEADLINE_EXCEEDED : code, details }, method, options);
     } finally {
+      this.#calls.ended += 1;
       this.#metrics.callSeconds.observe((clock.monotonicMs() - startMs) / 1000);
     }
     const bytes = new Uint8Array(answer.buffer, answer.byteOffset, answer.length);
@@ -207,6 +214,19 @@ export class PluginProcess {
     return this.#failed("invalid_answer", happened, detail);
   }
 
+  /** Checks the health of a process that ends none of its calls. All calls share one timer, which runs only while there are any. */
+  #watchSilence(): void {
+    if (this.#cancelWatch !== undefined) return;
+    const endedBefore = this.#calls.ended;
+    this.#cancelWatch = this.#runtime.parts.timers.after(SILENCE_MS, () => {
+      this.#cancelWatch = undefined;
+      const { begun, ended } = this.#calls;
+      if (begun === ended || !this.isRunning) return;
+      if (ended === endedBefore) void this.#checkHealth();
+      this.#watchSilence();
+    });
+  }
+
   /** Kills a process that does not answer. One that waits for a slow system still does, and keeps its other calls. */
   #checkHealth(): Promise<void> {
     this.#healthCheck ??= this.#channel.isAnswering().then(async (isAnswering) => {
@@ -232,6 +252,7 @@ export class PluginProcess {
 
   #afterExit(exit: string): PluginError {
     if (this.isRunning) this.#state = { kind: "crashed" };
+    this.#cancelWatch?.();
     this.#channel.close();
     const state = this.#state;
     const ended = (happened: string): PluginError =>

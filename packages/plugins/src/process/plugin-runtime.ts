@@ -1,6 +1,7 @@
 /** What the plugins of one thread share: the outside world, and an end for all of them. */
 import { setMaxListeners } from "node:events";
 import type { Entropy, Metrics, Random, RuntimeParts } from "@strongroom/runtime";
+import { FailureWatch } from "./failure-watch.ts";
 
 export interface PluginParts extends RuntimeParts {
   readonly metrics: Metrics;
@@ -12,11 +13,13 @@ export interface PluginParts extends RuntimeParts {
 
 export class PluginRuntime {
   readonly parts: PluginParts;
+  readonly failures: FailureWatch;
   readonly #closing = new AbortController();
   readonly #lives = new Set<Promise<unknown>>();
 
   constructor(parts: PluginParts) {
     this.parts = parts;
+    this.failures = new FailureWatch(parts);
     setMaxListeners(0, this.#closing.signal);
   }
 
@@ -36,5 +39,6 @@ export class PluginRuntime {
   async close(): Promise<void> {
     this.#closing.abort();
     while (this.#lives.size > 0) await Promise.allSettled(this.#lives);
+    this.failures.close();
   }
 }

@@ -1,7 +1,7 @@
 /** Keeps at most one process of a plugin, and starts another after a pause that grows with each failure. */
 import type { PluginEntry } from "@strongroom/logical";
 import { asError, backoffMs, type Cancel, MINUTE_MS, untilAborted } from "@strongroom/runtime";
-import { notRunning, type PluginError } from "./plugin-error.ts";
+import { notRunning, PluginError } from "./plugin-error.ts";
 import { PluginProcess } from "./plugin-process.ts";
 import type { PluginRuntime } from "./plugin-runtime.ts";
 
@@ -86,6 +86,7 @@ export class PluginSupervisor<T> {
     try {
       this.#process = await PluginProcess.start(this.#program, this.#runtime, this.#stopping.signal);
       if (this.#isStopped) throw notRunning(this.#program, { reason: "ended", happened: "was stopped" });
+      this.#runtime.failures.started(this.#program);
       onReady(await this.#setUp(this.#process));
     } catch (thrown) {
       const error = asError(thrown);
@@ -102,6 +103,9 @@ export class PluginSupervisor<T> {
 
   #pause(failure: Error): void {
     if (this.#isStopped) return;
+    // A wrong file has a condition of its own.
+    if (failure instanceof PluginError && failure.reason !== "bad_file")
+      this.#runtime.failures.failed(this.#program, failure.summary ?? "");
     const { clock, timers } = this.#runtime.parts;
     const pauseMs = backoffMs(this.#runtime.parts, { ...PAUSE, failures: this.#failures });
     const cancel = timers.after(pauseMs, () => {

@@ -97,7 +97,7 @@ export class PluginDatabase implements Database {
       await this.verify(change);
       change.warn?.(
         `the user ${JSON.stringify(username)} was probably never created, and no client has its credential. ` +
-          `If it exists, drop it by hand: ${error.message}`,
+          `If it exists, also under a name that the plugin has chosen, drop it by hand: ${error.message}`,
       );
     }
     return false;
