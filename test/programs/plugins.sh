@@ -6,9 +6,12 @@ set -- . 0
 cd "$(dirname "$0")/plugins"
 name=plugins-$(cat go.mod ./*/*.go | sha256sum | cut -c1-12)
 
-# Benchmarks run these programs too, so they are optimized.
+# Benchmarks run these programs too, so they are optimized. With the same flags, `go vet` compiles nothing again.
 build_plugins() {
-  CGO_ENABLED=0 GOGC=400 go build -buildvcs=false -trimpath -ldflags='-s -w' -gcflags='all=-dwarf=false' -o "$cache/$name/" tool ./...
+  local flags=(-buildvcs=false -trimpath -gcflags='all=-dwarf=false')
+  export CGO_ENABLED=0 GOGC=400
+  go vet "${flags[@]}" ./...
+  go build "${flags[@]}" -ldflags='-s -w' -o "$cache/$name/" tool ./...
 }
 
 cached "$name" test-plugin build_plugins
