@@ -96,7 +96,7 @@ interface WriteComparison<S extends FieldSchemas> {
   readonly ignores?: readonly string[];
   /** Fields whose default the handler computes, or that the read returns in another form. They count as written. */
   readonly uncompared?: readonly string[];
-  /** Fields that select one of several objects at the path. The read gets their values as its query. */
+  /** Text fields that select one of several objects at the path. The read gets their values as its query. */
   readonly selectedBy?: readonly string[];
   /** Further members of the read, by operation. An approval does not outlast a change of them. */
   readonly dependsOn?: Readonly<Partial<Record<Operation, readonly string[]>>>;

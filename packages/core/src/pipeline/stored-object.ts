@@ -133,7 +133,12 @@ export function selectingQuery(
   const names = match?.route.comparison?.selectedBy;
   if (match === undefined || names === undefined) return new Map();
   const fields = fieldsOf(match, request);
-  return new Map(names.map((name) => [name, [String(fields.get(name) ?? "")]]));
+  return new Map(
+    names.flatMap((name) => {
+      const value = fields.get(name);
+      return typeof value === "string" ? [[name, [value]]] : [];
+    }),
+  );
 }
 
 /** `query` is that of the read. `watch` gets the path of each row that an engine reads. */
