@@ -18,6 +18,11 @@ export {
   JoinResponseSchema,
   type Member,
   MemberSchema,
+  type StreamedCall,
+  type StreamedCallSchema,
+  type StreamedReplySchema,
+  type StreamRequest,
+  type StreamResponse,
 } from "./gen/strongroom/cluster/v1/control_pb.ts";
 export {
   type BatchedCall,

@@ -23,7 +23,10 @@ export function pluginLinks({ cluster, store, plugins, index }: PluginLinksParts
     async callLeader(payload, timeoutMs) {
       if (store.leaderId === 0) throw new ClusterRequestError("unserved", "there is no leader at the moment");
       try {
-        return await cluster.call(store.leaderId, METHOD, payload, { timeoutMs: Math.ceil(timeoutMs) });
+        return await cluster.call(store.leaderId, METHOD, payload, {
+          timeoutMs: Math.ceil(timeoutMs),
+          isFrequent: true,
+        });
       } catch (error) {
         // The leader's first worker has not started yet.
         const isUnserved = error instanceof ClusterRequestError && error.code === "unknown_method";

@@ -7,6 +7,7 @@ import { asError, type Clock, fromUtf8, present, StrongroomError, sleep, type Ti
 import { limitMs } from "@strongroom/storage";
 import type { LogPosition } from "../state/log-position.ts";
 import type { Milestone } from "../state/types.ts";
+import type { CallOptions } from "../transport/transport.ts";
 import type { ClusterStatus, StateDigest } from "./cluster-status.ts";
 import type { CallOutcome, CallTarget, ControlReply, ControlRequest, ReplicaToWorker } from "./messages.ts";
 import { unpackEntries } from "./packed.ts";
@@ -186,17 +187,13 @@ export class ClusterClient {
    * Calls `method` of a node. A call to another node gets more than `timeoutMs` if the distance needs it. Throws
    * `ClusterRequestError` with the code of the side that refused or failed.
    */
-  async call(
-    to: CallTarget,
-    method: string,
-    payload: Uint8Array,
-    options: { readonly timeoutMs: number },
-  ): Promise<Uint8Array> {
+  async call(to: CallTarget, method: string, payload: Uint8Array, options: CallOptions): Promise<Uint8Array> {
+    const { isFrequent } = options;
     const roundTripMs = to === this.#attached?.nodeId ? 0 : (this.#attached?.timings.roundTripMs ?? 0);
     const timeoutMs = limitMs({ leastMs: options.timeoutMs, roundTrips: CALL_ROUND_TRIPS }, { roundTripMs });
     const outcome = await this.#ask(this.#calls, timeoutMs + CALL_GRACE_MS, (id) =>
       // A copy: transferring a view would move the whole buffer behind it to the other thread.
-      this.#parts.port.post({ type: "call", id, to, method, payload: new Uint8Array(payload), timeoutMs }),
+      this.#parts.port.post({ type: "call", id, to, method, payload: new Uint8Array(payload), timeoutMs, isFrequent }),
     );
     if (outcome.ok) return outcome.payload;
     throw new ClusterRequestError(outcome.code, outcome.message);

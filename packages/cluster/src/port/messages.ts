@@ -44,6 +44,7 @@ export type WorkerToReplica =
       readonly method: string;
       readonly payload: Uint8Array;
       readonly timeoutMs: number;
+      readonly isFrequent?: boolean | undefined;
     }
   | { readonly type: "serve"; readonly method: string }
   | { readonly type: "served"; readonly id: number; readonly outcome: CallOutcome };

@@ -35,13 +35,13 @@ export class ControlPlane {
   }
 
   call(worker: number, message: Extract<WorkerToReplica, { type: "call" }>): void {
-    const { id, to, method, payload, timeoutMs } = message;
+    const { id, to, method, payload, timeoutMs, isFrequent } = message;
     const target = typeof to === "number" ? (to as NodeId) : to;
     // A worker can call its own node: another worker answers, without a connection.
     const answered =
       target === this.#self
         ? this.#serveCall(method, payload, { nodeId: this.#self, remoteAddress: "" })
-        : this.#transport.call(target, method, payload, { timeoutMs });
+        : this.#transport.call(target, method, payload, { timeoutMs, isFrequent });
     answered.then(
       (answer) =>
         this.#post(worker, { type: "call-reply", id, outcome: { ok: true, payload: new Uint8Array(answer) } }),

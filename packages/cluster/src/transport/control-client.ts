@@ -25,6 +25,7 @@ import type { NodeId } from "@strongroom/raft";
 import { asError, type Clock, StrongroomError, type Timers } from "@strongroom/runtime";
 import { CertificateError, caFingerprint, verifyNodeCertificate } from "../identity/certificates.ts";
 import { formatHostPort, parseHostPort } from "./address.ts";
+import { CallStream } from "./call-stream.ts";
 import { CODE_METADATA, MAX_CONTROL_BYTES } from "./control-server.ts";
 import type { PeerLookup } from "./peer-lookup.ts";
 import { ALPN, nodeIdOf, sentAuthority, type TlsIdentity } from "./tls-identity.ts";
@@ -54,6 +55,7 @@ export interface ControlClientContext {
 interface Channel {
   readonly address: string;
   readonly client: GrpcClient;
+  stream?: CallStream;
 }
 
 /** Manages the channels to members. */
@@ -69,15 +71,21 @@ export class ControlClient {
 
   /** Calls a method of a peer. Throws `PeerCallError` if the call fails. */
   async call(peer: Peer, method: string, payload: Uint8Array, options: CallOptions): Promise<Uint8Array> {
-    const client = await this.#channel(peer);
-    const deadline = this.#context.clock.wallMs() + options.timeoutMs;
+    const channel = await this.#channel(peer);
+    const { clock, timers } = this.#context;
+    const who = `node ${peer.id} at ${peer.address}`;
     try {
-      const response = await client.unary(ControlService.method.call, { method, payload }, new Metadata(), {
+      if (options.isFrequent === true) {
+        if (channel.stream?.isRetired !== false) channel.stream = new CallStream(channel.client, timers, who);
+        return await channel.stream.call(method, payload, options);
+      }
+      const deadline = clock.wallMs() + options.timeoutMs;
+      const response = await channel.client.unary(ControlService.method.call, { method, payload }, new Metadata(), {
         deadline,
       });
       return response.payload;
     } catch (thrown) {
-      const error = callError(asError(thrown), `node ${peer.id} at ${peer.address}`);
+      const error = callError(asError(thrown), who);
       // The next call then resolves the name again and does not wait for the old channel's backoff.
       if (error.code === "peer_unavailable") this.forget(peer.id);
       throw error;
@@ -86,7 +94,9 @@ export class ControlClient {
 
   /** Closes the channel to `id`, if any. */
   forget(id: NodeId): void {
-    this.#channels.get(id)?.client.close();
+    const channel = this.#channels.get(id);
+    channel?.stream?.retire();
+    channel?.client.close();
     this.#channels.delete(id);
   }
 
@@ -94,12 +104,12 @@ export class ControlClient {
     for (const id of this.#channels.keys()) this.forget(id);
   }
 
-  async #channel(peer: Peer): Promise<GrpcClient> {
+  async #channel(peer: Peer): Promise<Channel> {
     const kept = this.#channels.get(peer.id);
-    if (kept?.address === peer.address) return kept.client;
+    if (kept?.address === peer.address) return kept;
     const target = await resolveTarget(peer.address, this.#context);
     const meanwhile = this.#channels.get(peer.id);
-    if (meanwhile?.address === peer.address) return meanwhile.client;
+    if (meanwhile?.address === peer.address) return meanwhile;
     this.forget(peer.id);
     const { keyPem, chainPem, caPem } = this.#identity;
     const context = createSecureContext({ key: keyPem, cert: chainPem, ca: caPem, minVersion: "TLSv1.3" });
@@ -112,8 +122,9 @@ export class ControlClient {
       credentials.createFromSecureContext(context, { checkServerIdentity }),
       CHANNEL_OPTIONS,
     );
-    this.#channels.set(peer.id, { address: peer.address, client });
-    return client;
+    const channel = { address: peer.address, client };
+    this.#channels.set(peer.id, channel);
+    return channel;
   }
 }
 
@@ -229,6 +240,7 @@ async function resolveTarget(
 }
 
 function callError(error: Error, who: string): PeerCallError {
+  if (error instanceof PeerCallError) return error;
   if (!isServiceError(error))
     return new PeerCallError("peer_refused", `the call to ${who} failed: ${error.message}`, { cause: error });
   const remoteCode = error.metadata.get(CODE_METADATA)[0];

@@ -9,6 +9,7 @@ import {
   Metadata,
   Server,
   ServerCredentials,
+  type ServerDuplexStream,
   type ServerOptions,
   type ServiceError,
   type sendUnaryData,
@@ -21,8 +22,12 @@ import {
   ControlService,
   create,
   methodDefinition,
+  type StreamedCall,
+  type StreamRequest,
+  type StreamResponse,
 } from "@strongroom/proto";
 import { asError, type Logger, StrongroomError } from "@strongroom/runtime";
+import { type StreamedOutcome, serveCallStream } from "./call-stream.ts";
 import { type Caller, type ControlHandler, JOIN_METHOD } from "./transport.ts";
 
 /** Trailing metadata with an error's stable code. */
@@ -48,6 +53,7 @@ const JOIN_DEFINITION = {
   responseSerialize: (bytes: Uint8Array): Buffer => Buffer.from(bytes),
 };
 const CALL_DEFINITION = methodDefinition(ControlService.method.call);
+const STREAM_DEFINITION = methodDefinition(ControlService.method.stream);
 
 const COMMON_OPTIONS: ServerOptions = {
   "grpc.enable_channelz": 0,
@@ -57,8 +63,7 @@ const COMMON_OPTIONS: ServerOptions = {
 const MEMBER_OPTIONS: ServerOptions = {
   ...COMMON_OPTIONS,
   "grpc.max_receive_message_length": MAX_CONTROL_BYTES,
-  // Calls to a plugin that hangs must leave room for all others.
-  "grpc.max_concurrent_streams": 16_384,
+  "grpc.max_concurrent_streams": 256,
 };
 const STRANGER_OPTIONS: ServerOptions = {
   ...COMMON_OPTIONS,
@@ -94,6 +99,12 @@ export class ControlServer {
           this.#answer(this.run(JOIN_METHOD, request, caller), reply),
       },
     );
+    // No limit of the connection would bound a stranger's calls in a stream.
+    if (caller.nodeId !== undefined) {
+      const stream = (calls: ServerDuplexStream<StreamRequest, StreamResponse>): void =>
+        serveCallStream(calls, (call) => this.#streamedCall(call, caller));
+      server.addService({ stream: STREAM_DEFINITION }, { stream });
+    }
     server.createConnectionInjector(ServerCredentials.createInsecure()).injectConnection(socket);
     socket.once("close", () => server.forceShutdown());
   }
@@ -115,6 +126,16 @@ export class ControlServer {
     return create(CallResponseSchema, { payload: await this.run(method, payload, caller) });
   }
 
+  async #streamedCall({ method, payload }: StreamedCall, caller: Caller): Promise<StreamedOutcome> {
+    try {
+      return { payload: await this.run(method, payload, caller) };
+    } catch (thrown) {
+      const error = asError(thrown);
+      const errorMessage = this.#shownMessage(error);
+      return { errorCode: error instanceof StrongroomError ? error.code : "internal", errorMessage };
+    }
+  }
+
   #answer<T>(result: Promise<T>, reply: sendUnaryData<T>): void {
     result.then(
       (value) => reply(null, value),
@@ -122,15 +143,19 @@ export class ControlServer {
     );
   }
 
-  /** The part of an error that the caller may see: code and message of a typed error, nothing of any other. */
   #statusOf(error: Error): Partial<ServiceError> {
-    if (!(error instanceof StrongroomError)) {
-      this.#logger.error("a call from another node failed with an internal error", { error });
-      return { code: status.INTERNAL, details: "internal error; see the node's log" };
-    }
+    const details = this.#shownMessage(error);
+    if (!(error instanceof StrongroomError)) return { code: status.INTERNAL, details };
     const metadata = new Metadata();
     metadata.set(CODE_METADATA, error.code);
-    return { code: grpcCode(error.code), details: error.message, metadata };
+    return { code: grpcCode(error.code), details, metadata };
+  }
+
+  /** The caller may see the message of a typed error. Any other error is only logged. */
+  #shownMessage(error: Error): string {
+    if (error instanceof StrongroomError) return error.message;
+    this.#logger.error("a call from another node failed with an internal error", { error });
+    return "internal error; see the node's log";
   }
 }
 

@@ -239,7 +239,7 @@ describe("the cluster port", () => {
   });
 });
 
-describe("calls", () => {
+describe.each([false, true])("calls, in a stream: %s", (isFrequent) => {
   it("reach a member's handler, which gets the caller from its certificate", async () => {
     const a = await nodes.start(nodes.identity(A));
     const b = await nodes.start(nodes.identity(B));
@@ -247,7 +247,7 @@ describe("calls", () => {
     b.transport.serve("who", async (payload, caller) =>
       utf8(`${caller.nodeId} from ${caller.remoteAddress} ${payload.length}`),
     );
-    const call = (size: number) => a.transport.call(B, "who", new Uint8Array(size), { timeoutMs: 5000 });
+    const call = (size: number) => a.transport.call(B, "who", new Uint8Array(size), { timeoutMs: 5000, isFrequent });
     expect(Buffer.from(await call(3)).toString()).toBe("1 from 127.0.0.1 3");
     expect(Buffer.from(await call(5_000_000)).toString()).toBe("1 from 127.0.0.1 5000000");
     a.transport.serve("who", async (_, caller) => utf8(String(caller.nodeId)));
@@ -266,7 +266,8 @@ describe("calls", () => {
       throw new TypeError("a secret detail");
     });
     b.transport.serve("slow", () => new Promise(() => {}));
-    const call = (method: string, timeoutMs = 5000) => a.transport.call(B, method, new Uint8Array(0), { timeoutMs });
+    const call = (method: string, timeoutMs = 5000) =>
+      a.transport.call(B, method, new Uint8Array(0), { timeoutMs, isFrequent });
     await expect(call("typed")).rejects.toMatchObject({
       code: "peer_refused",
       remoteCode: "peer_unavailable",
@@ -288,6 +289,42 @@ describe("calls", () => {
     await expect(a.transport.call(C, "typed", new Uint8Array(0), { timeoutMs: 50 })).rejects.toThrow("not a peer");
   });
 
+  it("each get their own reply, while an earlier one hangs and another times out", async () => {
+    const a = await nodes.start(nodes.identity(A));
+    const b = await nodes.start(nodes.identity(B));
+    acquaint([a, b]);
+    const release = Promise.withResolvers<Uint8Array>();
+    b.transport.serve("slow", () => release.promise);
+    b.transport.serve("echo", async (payload) => payload);
+    const call = (method: string, payload: Uint8Array, timeoutMs = 20_000) =>
+      a.transport.call(B, method, payload, { timeoutMs, isFrequent });
+    const slow = call("slow", utf8(""));
+    // Together they exceed the limit of a message.
+    const sizes = [...Array(60).fill(300_000), ...Array(100).keys(), 15 * 2 ** 20];
+    const replies = await Promise.all(sizes.map((size, i) => call("echo", new Uint8Array(size).fill(i))));
+    expect(replies.map((reply) => [reply.length, reply.at(-1)])).toEqual(
+      sizes.map((size, i) => [size, size === 0 ? undefined : i]),
+    );
+    await expect(call("slow", utf8(""), 50)).rejects.toThrow("did not respond in time");
+    expect(await call("echo", utf8("next"))).toEqual(utf8("next"));
+    release.resolve(utf8("late"));
+    expect(await slow).toEqual(utf8("late"));
+  });
+
+  it("fail at once when the member goes away", async () => {
+    const a = await nodes.start(nodes.identity(A));
+    const b = await nodes.start(nodes.identity(B));
+    acquaint([a, b]);
+    b.transport.serve("last", () => {
+      void b.transport.close();
+      return new Promise(() => {});
+    });
+    const call = a.transport.call(B, "last", utf8(""), { timeoutMs: 3_600_000, isFrequent });
+    await expect(call).rejects.toMatchObject({ code: "peer_unavailable" });
+  });
+});
+
+describe("calls", () => {
   it("without a certificate reach only Join", async () => {
     const a = await nodes.start(nodes.identity(A));
     const callers: unknown[] = [];

@@ -33,6 +33,8 @@ export type ControlHandler = (payload: Uint8Array, caller: Caller) => Promise<Ui
 
 export interface CallOptions {
   readonly timeoutMs: number;
+  /** If true, the call shares a stream with others. Only a member with cluster version 13 serves that. */
+  readonly isFrequent?: boolean | undefined;
 }
 
 /**

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file strongroom/cluster/v1/control.proto.
  */
 export const file_strongroom_cluster_v1_control: GenFile = /*@__PURE__*/
-  fileDesc("CiNzdHJvbmdyb29tL2NsdXN0ZXIvdjEvY29udHJvbC5wcm90bxIVc3Ryb25ncm9vbS5jbHVzdGVyLnYxIi4KC0NhbGxSZXF1ZXN0Eg4KBm1ldGhvZBgBIAEoCRIPCgdwYXlsb2FkGAIgASgMIh8KDENhbGxSZXNwb25zZRIPCgdwYXlsb2FkGAEgASgMIvMBCgtKb2luUmVxdWVzdBIQCgh0b2tlbl9pZBgBIAEoDBIUCgx0b2tlbl9zZWNyZXQYAiABKAwSEgoKcHVibGljX2tleRgDIAEoDBINCgVwcm9vZhgEIAEoDBIMCgRuYW1lGAUgASgJEhcKD2NsdXN0ZXJfYWRkcmVzcxgGIAEoCRITCgthcGlfYWRkcmVzcxgHIAEoCRIUCgxncnBjX2FkZHJlc3MYCCABKAkSEQoJbm9uX3ZvdGVyGAkgASgIEh4KEXN1cHBvcnRlZF92ZXJzaW9uGAogASgNSACIAQFCFAoSX3N1cHBvcnRlZF92ZXJzaW9uIp4BCgxKb2luUmVzcG9uc2USDwoHbm9kZV9pZBgBIAEoBBISCgpjbHVzdGVyX2lkGAIgASgJEhMKC2NlcnRpZmljYXRlGAMgASgMEhYKDmNhX2NlcnRpZmljYXRlGAQgASgMEi4KB21lbWJlcnMYBSADKAsyHS5zdHJvbmdyb29tLmNsdXN0ZXIudjEuTWVtYmVyEgwKBG9wZW4YBiABKAgiawoGTWVtYmVyEg8KB25vZGVfaWQYASABKAQSDAoEbmFtZRgCIAEoCRIXCg9jbHVzdGVyX2FkZHJlc3MYAyABKAkSEwoLYXBpX2FkZHJlc3MYBCABKAkSFAoMZ3JwY19hZGRyZXNzGAUgASgJMrIBCg5Db250cm9sU2VydmljZRJPCgRDYWxsEiIuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkNhbGxSZXF1ZXN0GiMuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkNhbGxSZXNwb25zZRJPCgRKb2luEiIuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkpvaW5SZXF1ZXN0GiMuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLkpvaW5SZXNwb25zZWIGcHJvdG8z");
+  fileDesc("CiNzdHJvbmdyb29tL2NsdXN0ZXIvdjEvY29udHJvbC5wcm90bxIVc3Ryb25ncm9vbS5jbHVzdGVyLnYxIi4KC0NhbGxSZXF1ZXN0Eg4KBm1ldGhvZBgBIAEoCRIPCgdwYXlsb2FkGAIgASgMIh8KDENhbGxSZXNwb25zZRIPCgdwYXlsb2FkGAEgASgMIkMKDVN0cmVhbVJlcXVlc3QSMgoFY2FsbHMYASADKAsyIy5zdHJvbmdyb29tLmNsdXN0ZXIudjEuU3RyZWFtZWRDYWxsIjsKDFN0cmVhbWVkQ2FsbBIKCgJpZBgBIAEoDRIOCgZtZXRob2QYAiABKAkSDwoHcGF5bG9hZBgDIAEoDCJHCg5TdHJlYW1SZXNwb25zZRI1CgdyZXBsaWVzGAEgAygLMiQuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLlN0cmVhbWVkUmVwbHkiVwoNU3RyZWFtZWRSZXBseRIKCgJpZBgBIAEoDRIPCgdwYXlsb2FkGAIgASgMEhIKCmVycm9yX2NvZGUYAyABKAkSFQoNZXJyb3JfbWVzc2FnZRgEIAEoCSLzAQoLSm9pblJlcXVlc3QSEAoIdG9rZW5faWQYASABKAwSFAoMdG9rZW5fc2VjcmV0GAIgASgMEhIKCnB1YmxpY19rZXkYAyABKAwSDQoFcHJvb2YYBCABKAwSDAoEbmFtZRgFIAEoCRIXCg9jbHVzdGVyX2FkZHJlc3MYBiABKAkSEwoLYXBpX2FkZHJlc3MYByABKAkSFAoMZ3JwY19hZGRyZXNzGAggASgJEhEKCW5vbl92b3RlchgJIAEoCBIeChFzdXBwb3J0ZWRfdmVyc2lvbhgKIAEoDUgAiAEBQhQKEl9zdXBwb3J0ZWRfdmVyc2lvbiKeAQoMSm9pblJlc3BvbnNlEg8KB25vZGVfaWQYASABKAQSEgoKY2x1c3Rlcl9pZBgCIAEoCRITCgtjZXJ0aWZpY2F0ZRgDIAEoDBIWCg5jYV9jZXJ0aWZpY2F0ZRgEIAEoDBIuCgdtZW1iZXJzGAUgAygLMh0uc3Ryb25ncm9vbS5jbHVzdGVyLnYxLk1lbWJlchIMCgRvcGVuGAYgASgIImsKBk1lbWJlchIPCgdub2RlX2lkGAEgASgEEgwKBG5hbWUYAiABKAkSFwoPY2x1c3Rlcl9hZGRyZXNzGAMgASgJEhMKC2FwaV9hZGRyZXNzGAQgASgJEhQKDGdycGNfYWRkcmVzcxgFIAEoCTKNAgoOQ29udHJvbFNlcnZpY2USTwoEQ2FsbBIiLnN0cm9uZ3Jvb20uY2x1c3Rlci52MS5DYWxsUmVxdWVzdBojLnN0cm9uZ3Jvb20uY2x1c3Rlci52MS5DYWxsUmVzcG9uc2USWQoGU3RyZWFtEiQuc3Ryb25ncm9vbS5jbHVzdGVyLnYxLlN0cmVhbVJlcXVlc3QaJS5zdHJvbmdyb29tLmNsdXN0ZXIudjEuU3RyZWFtUmVzcG9uc2UoATABEk8KBEpvaW4SIi5zdHJvbmdyb29tLmNsdXN0ZXIudjEuSm9pblJlcXVlc3QaIy5zdHJvbmdyb29tLmNsdXN0ZXIudjEuSm9pblJlc3BvbnNlYgZwcm90bzM");
 
 /**
  * @generated from message strongroom.cluster.v1.CallRequest
@@ -54,6 +54,103 @@ export type CallResponse = Message<"strongroom.cluster.v1.CallResponse"> & {
  */
 export const CallResponseSchema: GenMessage<CallResponse> = /*@__PURE__*/
   messageDesc(file_strongroom_cluster_v1_control, 1);
+
+/**
+ * @generated from message strongroom.cluster.v1.StreamRequest
+ */
+export type StreamRequest = Message<"strongroom.cluster.v1.StreamRequest"> & {
+  /**
+   * @generated from field: repeated strongroom.cluster.v1.StreamedCall calls = 1;
+   */
+  calls: StreamedCall[];
+};
+
+/**
+ * Describes the message strongroom.cluster.v1.StreamRequest.
+ * Use `create(StreamRequestSchema)` to create a new message.
+ */
+export const StreamRequestSchema: GenMessage<StreamRequest> = /*@__PURE__*/
+  messageDesc(file_strongroom_cluster_v1_control, 2);
+
+/**
+ * @generated from message strongroom.cluster.v1.StreamedCall
+ */
+export type StreamedCall = Message<"strongroom.cluster.v1.StreamedCall"> & {
+  /**
+   * Unique in its stream.
+   *
+   * @generated from field: uint32 id = 1;
+   */
+  id: number;
+
+  /**
+   * @generated from field: string method = 2;
+   */
+  method: string;
+
+  /**
+   * @generated from field: bytes payload = 3;
+   */
+  payload: Uint8Array;
+};
+
+/**
+ * Describes the message strongroom.cluster.v1.StreamedCall.
+ * Use `create(StreamedCallSchema)` to create a new message.
+ */
+export const StreamedCallSchema: GenMessage<StreamedCall> = /*@__PURE__*/
+  messageDesc(file_strongroom_cluster_v1_control, 3);
+
+/**
+ * @generated from message strongroom.cluster.v1.StreamResponse
+ */
+export type StreamResponse = Message<"strongroom.cluster.v1.StreamResponse"> & {
+  /**
+   * @generated from field: repeated strongroom.cluster.v1.StreamedReply replies = 1;
+   */
+  replies: StreamedReply[];
+};
+
+/**
+ * Describes the message strongroom.cluster.v1.StreamResponse.
+ * Use `create(StreamResponseSchema)` to create a new message.
+ */
+export const StreamResponseSchema: GenMessage<StreamResponse> = /*@__PURE__*/
+  messageDesc(file_strongroom_cluster_v1_control, 4);
+
+/**
+ * @generated from message strongroom.cluster.v1.StreamedReply
+ */
+export type StreamedReply = Message<"strongroom.cluster.v1.StreamedReply"> & {
+  /**
+   * @generated from field: uint32 id = 1;
+   */
+  id: number;
+
+  /**
+   * @generated from field: bytes payload = 2;
+   */
+  payload: Uint8Array;
+
+  /**
+   * The stable code of the error; empty if the call has succeeded.
+   *
+   * @generated from field: string error_code = 3;
+   */
+  errorCode: string;
+
+  /**
+   * @generated from field: string error_message = 4;
+   */
+  errorMessage: string;
+};
+
+/**
+ * Describes the message strongroom.cluster.v1.StreamedReply.
+ * Use `create(StreamedReplySchema)` to create a new message.
+ */
+export const StreamedReplySchema: GenMessage<StreamedReply> = /*@__PURE__*/
+  messageDesc(file_strongroom_cluster_v1_control, 5);
 
 /**
  * Sent only after the joining node has checked that the cluster CA's fingerprint is the one in its token.
@@ -133,7 +230,7 @@ export type JoinRequest = Message<"strongroom.cluster.v1.JoinRequest"> & {
  * Use `create(JoinRequestSchema)` to create a new message.
  */
 export const JoinRequestSchema: GenMessage<JoinRequest> = /*@__PURE__*/
-  messageDesc(file_strongroom_cluster_v1_control, 2);
+  messageDesc(file_strongroom_cluster_v1_control, 6);
 
 /**
  * Public facts. The same key gets the same answer for as long as the token lives.
@@ -181,7 +278,7 @@ export type JoinResponse = Message<"strongroom.cluster.v1.JoinResponse"> & {
  * Use `create(JoinResponseSchema)` to create a new message.
  */
 export const JoinResponseSchema: GenMessage<JoinResponse> = /*@__PURE__*/
-  messageDesc(file_strongroom_cluster_v1_control, 3);
+  messageDesc(file_strongroom_cluster_v1_control, 7);
 
 /**
  * @generated from message strongroom.cluster.v1.Member
@@ -218,10 +315,10 @@ export type Member = Message<"strongroom.cluster.v1.Member"> & {
  * Use `create(MemberSchema)` to create a new message.
  */
 export const MemberSchema: GenMessage<Member> = /*@__PURE__*/
-  messageDesc(file_strongroom_cluster_v1_control, 4);
+  messageDesc(file_strongroom_cluster_v1_control, 8);
 
 /**
- * What nodes ask each other outside the stream of consensus: rare calls, one at a time, over mutual TLS on the cluster
+ * What nodes ask each other outside the stream of consensus, over mutual TLS on the cluster
  * port (ALPN "h2"). The caller is who its certificate says; nothing in a request or in metadata names it.
  *
  * @generated from service strongroom.cluster.v1.ControlService
@@ -236,6 +333,16 @@ export const ControlService: GenService<{
     methodKind: "unary";
     input: typeof CallRequestSchema;
     output: typeof CallResponseSchema;
+  },
+  /**
+   * Carries frequent calls. Their replies come in any order. Open to members only, from cluster version 13.
+   *
+   * @generated from rpc strongroom.cluster.v1.ControlService.Stream
+   */
+  stream: {
+    methodKind: "bidi_streaming";
+    input: typeof StreamRequestSchema;
+    output: typeof StreamResponseSchema;
   },
   /**
    * Admits a node that holds a join token. The only call that is open without a client certificate.
