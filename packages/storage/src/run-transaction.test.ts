@@ -1,7 +1,7 @@
 import { StrongroomError } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import {
   CommandRejectedError,
   LeadershipLostError,
@@ -61,7 +61,7 @@ describe("runTransaction, reading", () => {
   it("reads a linearizable state, even on a node that is behind", async () => {
     store.lagBehind();
     await put(A);
-    expect(await read((transaction) => transaction.get(A)?.value)).toEqual({ result: one });
+    expect(await read((transaction) => transaction.get(A)?.value)).toEqual({ result: one, readIndex: 1 });
   });
 
   it("asserts against writes", async () => {
@@ -146,6 +146,20 @@ describe("runTransaction, writing", () => {
       return seen.at(-1);
     });
     expect([result, seen]).toEqual([true, [false, true]]);
+  });
+
+  it("needs no second read index for a request, once its state has reached the first", async () => {
+    const asked = vi.spyOn(store, "linearizableSnapshot");
+    store.lagBehind();
+    await put(A);
+    const { readIndex } = await write(() => {});
+    const options = { mode: "write", readIndex, deadlineMs: deadlineMs() } as const;
+    const look = () => runTransaction(store, (transaction) => transaction.get(A)?.value, options);
+    expect((await look()).result).toEqual(one);
+    expect(asked).toHaveBeenCalledTimes(2);
+    store.catchUp();
+    expect((await look()).result).toEqual(one);
+    expect(asked).toHaveBeenCalledTimes(2);
   });
 
   it("returns no refusal from a state that may be old", async () => {
@@ -306,6 +320,7 @@ describe("concurrent transactions", () => {
     await Promise.all(Array.from({ length: 20 }, (_, i) => (i % 2 === 0 ? both(A, B) : both(B, A))));
     expect(await read((transaction) => [A, B].map((key) => number(transaction.get(key)?.value)))).toEqual({
       result: [20, 20],
+      readIndex: 20,
     });
   });
 

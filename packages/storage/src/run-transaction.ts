@@ -39,6 +39,11 @@ export interface TransactionOptions extends WaitOptions {
    * another transaction, and its caches must respect `Transaction.seesUncommitted`.
    */
   readonly sharesCommit?: boolean;
+  /**
+   * The `readIndex` of an earlier transaction of the same request. A state that has reached it is fresh, so a transaction of the
+   * mode `write` that stores nothing needs no further ReadIndex.
+   */
+  readonly readIndex?: number | undefined;
   /** The pacer of the request or job. Each run of the body first gives way to other work. */
   readonly pacer?: TransactionPacer;
 }
@@ -47,6 +52,8 @@ export interface TransactionResult<T> {
   readonly result: T;
   /** The revision of the commit. Absent if nothing was written. */
   readonly revision?: Revision;
+  /** A state from this index on has every write that was acknowledged before the request. Absent after a commit, and `byReadSet`. */
+  readonly readIndex?: number;
 }
 
 /**
@@ -68,7 +75,7 @@ export async function runTransaction<T>(
     readOnly: true,
     pacer: options.pacer,
   });
-  return { result: answer.give() };
+  return { result: answer.give(), readIndex: answer.appliedIndex };
 }
 
 /** Runs a `body` that only reads on a snapshot of the caller, who has proven it fresh and still releases it. */
@@ -121,7 +128,7 @@ async function runWrite<T>(
 ): Promise<TransactionResult<T>> {
   const known = store.whenTimeKnown(options);
   if (known !== undefined) await known;
-  let view = options.fresh === true ? await linearizableView(store, options) : localView(store);
+  let view = options.fresh === true ? await linearizableView(store, options) : localView(store, options.readIndex);
   const { deadlineMs, pacer } = options;
   let sharedRun: Promise<Answer<T> | undefined> | undefined;
   const self: Passenger = {
@@ -142,9 +149,9 @@ async function runWrite<T>(
       const answer = await runOnce(view.snapshot, body, { contended: contention.hasLost, pacer });
       const { draft } = answer;
       if (draft === undefined) {
-        const isFinal = view.linearizable || answer.isAbandoned === true;
-        const newer = isFinal ? undefined : await newerState(store, answer.appliedIndex, options);
-        if (newer === undefined) return { result: answer.give() };
+        if (answer.isAbandoned === true) return { result: answer.give() };
+        const newer = view.linearizable ? undefined : await newerState(store, answer.appliedIndex, options);
+        if (newer === undefined) return { result: answer.give(), readIndex: answer.appliedIndex };
         view = newer;
         continue;
       }
@@ -184,8 +191,9 @@ function lostGuard({ guards }: CommandDraft, verdict: Exclude<Verdict, { outcome
   return present(guards[verdict.guard], "a conflict names a guard of the draft");
 }
 
-function localView(store: ReplicatedStore): View {
-  return { snapshot: store.localSnapshot(), linearizable: false };
+function localView(store: ReplicatedStore, readIndex: number | undefined): View {
+  const snapshot = store.localSnapshot();
+  return { snapshot, linearizable: readIndex !== undefined && snapshot.appliedIndex >= readIndex };
 }
 
 async function linearizableView(store: ReplicatedStore, options: WaitOptions): Promise<View> {

@@ -40,7 +40,7 @@ export function findPlugin(
 
 /** A plugin that is not registered has no versions. */
 export function readPlugin(views: Views, tx: Transaction, { type, name }: PluginName): StoredPlugin {
-  return ROW.read(views.view(tx, SYSTEM_SCOPE), pathOf({ type, name })) ?? { type, name, versions: [] };
+  return ROW.readCached(views.view(tx, SYSTEM_SCOPE), pathOf({ type, name })) ?? { type, name, versions: [] };
 }
 
 /** Yields the registered plugins, by type and name. Each step reads a row, so a request pauses between them. */

@@ -82,7 +82,8 @@ function start(attempt: Attempt): Promise<Outcome> {
   const { operation } = state.request;
   if (operation === "help")
     return Promise.try(() => (isPlugin(target) ? helpOfPlugin(attempt, target) : help(attempt)));
-  if (operation === "update" && isPlugin(target) && state.prepared === undefined) return askExistence(attempt, target);
+  if (operation === "update" && isPlugin(target) && state.prepared === undefined)
+    return Promise.try(askExistence, attempt, target);
   return serve(attempt, operation);
 }
 

@@ -67,6 +67,7 @@ export type Restart = { readonly kind: "restart"; readonly fromState?: true } & 
   | { readonly reason: "rehearsed" }
   | { readonly reason: "moved"; readonly place: NamespacedPath }
   | { readonly reason: "needs-second-factor"; readonly question: MfaQuestion }
+  | { readonly reason: "needs-existence"; readonly ask: () => Promise<boolean | undefined> }
   | { readonly reason: "needs-key"; readonly error: unknown }
 );
 

@@ -131,6 +131,7 @@ export class Pipeline {
       unwrapped: undefined,
       answered: undefined,
       tookEffect: false,
+      readIndex: undefined,
       revision: undefined,
     };
   }
@@ -147,10 +148,11 @@ export class Pipeline {
   /** Runs attempts until one answers. The `switch` has every way in which a request starts again. */
   async #serve(state: RequestState): Promise<CoreResult> {
     const { dependencies, namespaceKeys } = this.#services;
+    let freshFrom: number | undefined;
     for (let preparing = false; ; ) {
       let end: Outcome;
       try {
-        end = await this.#transact(state, preparing);
+        end = await this.#transact(state, preparing, freshFrom);
         if (end.kind === "answer" && end.afterCommit === undefined) return end.result;
         if (end.kind !== "restart") {
           const result = await this.#afterTransaction(state, end);
@@ -190,6 +192,10 @@ export class Pipeline {
         case "needs-second-factor":
           await askSecondFactor(this.#services, state, end.question);
           break;
+        case "needs-existence":
+          state.prepared = { value: await end.ask() };
+          freshFrom = state.readIndex;
+          break;
         case "needs-key":
           if (state.tookEffect || !(await namespaceKeys.recover(end.error))) throw end.error;
           break;
@@ -197,7 +203,7 @@ export class Pipeline {
     }
   }
 
-  async #transact(state: RequestState, preparing: boolean): Promise<Outcome> {
+  async #transact(state: RequestState, preparing: boolean, freshFrom: number | undefined): Promise<Outcome> {
     const { deadlineMs, signal, batch } = state.request;
     const [services, systems] = [this.#services, this.#systems];
     const effect = state.system?.declared?.run === "effect";
@@ -219,8 +225,9 @@ export class Pipeline {
     const fresh = state.writes || (mode === "write" && this.#likelyReads.includes(state));
     // `identify` finds out whether the route has opted in. System endpoints also read this node's state, as a watch does.
     const byReadSet = state.system === undefined && state.request.operation === "read" && !preparing;
-    const options = { mode, fresh, byReadSet, sharesCommit: true, deadlineMs, signal };
-    const { result, revision } = await runTransaction(services.dependencies.store, run, options);
+    const options = { mode, fresh, byReadSet, sharesCommit: true, readIndex: freshFrom, deadlineMs, signal };
+    const { result, revision, readIndex } = await runTransaction(services.dependencies.store, run, options);
+    state.readIndex = readIndex ?? revision?.index;
     if (revision !== undefined) {
       state.tookEffect = true;
       state.revision = revision;

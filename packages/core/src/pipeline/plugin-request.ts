@@ -50,24 +50,32 @@ export function askPlugin(
   const onLate = async (answer: PluginAnswer): Promise<void> => {
     if (answer.kind === "data" && answer.lease !== undefined) await revokeUnleased(attempt, target, answer.lease);
   };
-  return services.plugins.call(mount.uuid, { kind, request }, state.request, { access, onLate });
+  return services.plugins.call(mount.uuid, { kind, request }, state.request, {
+    access,
+    readIndex: state.readIndex,
+    onLate,
+  });
 }
 
 /**
- * Asks whether a write creates or updates, which the policies must know. Only a client that may do one of them reaches the
- * plugin. Throws `PermissionDeniedError`, and the plugin's errors.
+ * Has the pipeline ask whether a write creates or updates, which the policies must know. Only a client that may do one of them
+ * reaches the plugin. Throws `PermissionDeniedError`.
  */
-export async function askExistence(attempt: Attempt, target: EngineTarget): Promise<Restart> {
+export function askExistence(attempt: Attempt, target: EngineTarget): Restart {
   const { services, state, tx, bearer, mode } = attempt;
   const { request } = state;
   if (bearer !== undefined) checkWritable(services, tx, { bearer, request, target, mode });
   const body = state.body.object(bearer === undefined ? UNAUTHENTICATED_JSON_LIMITS : DEFAULT_JSON_LIMITS);
-  const answer = await askPlugin(attempt, target, "exists", { ...logicalRequest(attempt, "update", undefined), body });
-  try {
-    return { kind: "restart", reason: "prepared", value: expected("existence", answer).exists };
-  } catch (error) {
-    return fail(attempt, error);
-  }
+  const asked = { ...logicalRequest(attempt, "update", undefined), body };
+  const ask = async (): Promise<boolean | undefined> => {
+    const answer = await askPlugin(attempt, target, "exists", asked);
+    try {
+      return expected("existence", answer).exists;
+    } catch (error) {
+      return fail(attempt, error);
+    }
+  };
+  return { kind: "restart", reason: "needs-existence", ask, fromState: true };
 }
 
 /** Throws the error, for a client without a token in its short form. */

@@ -59,6 +59,8 @@ export interface RequestState extends RoutedRequest {
   answered: CoreResult | undefined;
   /** True if something was changed: in the replicated state, or by an effect that has started. */
   tookEffect: boolean;
+  /** Set once a transaction has ended on a fresh state: the index of that state. */
+  readIndex: number | undefined;
   /** Revision of the commit, once there is one. */
   revision: Revision | undefined;
 }

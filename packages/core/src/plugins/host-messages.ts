@@ -14,8 +14,15 @@ export const ID_BYTES = 16;
 export const MAX_MESSAGE_BYTES: number = 15 * 1024 * 1024;
 
 export type Question =
-  /** `access` is what the receiving worker has required of the client. */
-  | { readonly kind: "call"; readonly mountUuid: string; readonly call: PluginCall; readonly access?: PathAccess }
+  | {
+      readonly kind: "call";
+      readonly mountUuid: string;
+      readonly call: PluginCall;
+      /** What the receiving worker has required of the client. */
+      readonly access: PathAccess | undefined;
+      /** A state from this index on has every write that was acknowledged before the client's request. */
+      readonly readIndex: number | undefined;
+    }
   /** Starts the program of a mount that is not stored yet, on rows that are discarded. */
   | { readonly kind: "trial"; readonly entry: MountEntry };
 

@@ -46,6 +46,8 @@ interface Wait {
 interface CallOptions {
   /** What the client of a request has had to prove. */
   readonly access?: PathAccess;
+  /** See `Question`. */
+  readonly readIndex?: number | undefined;
   /** Gets an answer that arrives after the deadline. It must not reject. */
   readonly onLate?: ((answer: PluginAnswer) => Promise<void>) | undefined;
 }
@@ -62,11 +64,11 @@ export class PluginCalls {
     mountUuid: string,
     call: PluginCall,
     wait: Wait,
-    { access, onLate }: CallOptions = {},
+    { access, readIndex, onLate }: CallOptions = {},
   ): Promise<PluginAnswer> {
     const { clock, timers } = this.#parts;
     const leftMs = engineDeadlineMs(clock.monotonicMs(), wait) - clock.monotonicMs();
-    const asking = this.#ask({ kind: "call", mountUuid, call, ...(access && { access }) }, wait).then((reply) => {
+    const asking = this.#ask({ kind: "call", mountUuid, call, access, readIndex }, wait).then((reply) => {
       assert(reply.kind !== "paths", "only a trial is answered with paths");
       return reply;
     });

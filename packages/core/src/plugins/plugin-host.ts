@@ -83,13 +83,19 @@ export class PluginHost implements BackgroundTask {
     try {
       if (!leads()) return ELSEWHERE;
       // A leader that has been replaced would answer from outdated rows and caches.
-      (await store.linearizableSnapshot({ deadlineMs })).release();
+      if (!this.#isFreshFor(question)) (await store.linearizableSnapshot({ deadlineMs })).release();
       if (!leads()) return ELSEWHERE;
       if (question.kind === "trial") return await this.#tryOut(question.entry, deadlineMs);
       return await readLocally(store, (tx) => this.#call(tx, question, deadlineMs));
     } catch (error) {
       return leads() ? notRunning(reasonOf(error)) : ELSEWHERE;
     }
+  }
+
+  #isFreshFor(question: Question): boolean {
+    if (question.kind === "trial" || question.readIndex === undefined) return false;
+    using local = this.#parts.store.localSnapshot();
+    return local.appliedIndex >= question.readIndex;
   }
 
   /** Starts and ends instances as the state says. It waits for none of them. */

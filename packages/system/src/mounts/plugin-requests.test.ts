@@ -1,6 +1,6 @@
 import { codeOf, fromBase32, type PluginAnswer, periodAt } from "@strongroom/logical";
 import { fromUtf8, present } from "@strongroom/runtime";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { type MemoryPlugins, type PluginScene, pluginScene } from "../testing/memory-plugins.ts";
 import { setApprovers } from "../testing/scenes/approvals.ts";
@@ -60,6 +60,28 @@ describe("a request to a plugin", () => {
     await cluster.call("delete", "vendor/data/a");
     expect(await cluster.call("read", "vendor/data/a")).toEqual({ kind: "not-found" });
     expect(plugins.running.size).toBe(2);
+  });
+
+  it("takes one read index, and a second at a leader that has not reached the first", async () => {
+    const asked = vi.spyOn(cluster.store, "linearizableSnapshot");
+    await cluster.write("vendor/data/a", { value: 1 });
+    await cluster.read("vendor/data/a");
+    expect(asked).toHaveBeenCalledTimes(2);
+    cluster.store.lagBehind();
+    await cluster.write("vendor/data/a", { value: 2 });
+    asked.mockClear();
+    await cluster.read("vendor/echo");
+    expect(asked).toHaveBeenCalledTimes(2);
+  });
+
+  it("gets no body from a revoked token, also through a node that lags", async () => {
+    const token = await cluster.token("app", { "vendor/*": "create" });
+    cluster.store.lagBehind();
+    await cluster.write("auth/token/revoke", { token });
+    plugins.calls.length = 0;
+    const options = { token, body: { value: 1 } };
+    expect(await cluster.code("update", "vendor/data/a", options)).toMatch(/permission_denied/);
+    expect(plugins.calls).toEqual([]);
   });
 
   it("reaches the plugin without the token, and other nodes only encrypted", async () => {
