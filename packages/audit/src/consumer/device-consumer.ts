@@ -52,6 +52,8 @@ type RoundMark = RecordMark & { readonly round: Round };
 
 /** The pause between two rounds, in which records gather for the next batch. */
 const PAUSE_MS = 50;
+/** Each round costs as much as several requests, so the pause is longer after so many rounds in a row with records. */
+const BUSY = { rounds: 20, pauseMs: 200 } as const;
 /** The longest wait for the system to report a write. */
 const QUIET_MS = 2_000;
 const BACKOFF = { minMs: 200, maxMs: 10_000 } as const;
@@ -191,11 +193,15 @@ export class DeviceConsumer {
   async #run(): Promise<void> {
     const { signal } = this.#abort;
     let wasEmpty = true;
+    let busyRounds = 0;
     while (!signal.aborted) {
       try {
         const more = await this.#step();
         if (!more && wasEmpty) this.#tried();
-        if (!more) await (wasEmpty ? this.#awaitRecords() : this.#sleep(PAUSE_MS));
+        if (!more) {
+          busyRounds = wasEmpty ? 0 : busyRounds + 1;
+          await (wasEmpty ? this.#awaitRecords() : this.#sleep(busyRounds > BUSY.rounds ? BUSY.pauseMs : PAUSE_MS));
+        }
         wasEmpty = !more;
       } catch (error) {
         if (signal.aborted) break;
