@@ -17,7 +17,14 @@ const HMAC_PREFIX = "hmac-sha256:";
 /** Replaces an HMAC if there is no salt. */
 const REDACTED = "redacted";
 
+/** Enough for the longest list whose names are recorded, in a few folders. */
+const NAMES_KEPT = 4096;
+const LONGEST_KEPT_NAME = 128;
+
 export class AuditSalt {
+  /** Hashes the strings of a list, and remembers the results, since clients list the same names again and again. */
+  readonly ofNames: Pick<AuditSalt, "hash"> = { hash: (message) => this.#hashName(message) };
+  readonly #names = new Map<string, string>();
   readonly #source: SaltSource;
   #key: LeafHmac | undefined;
   /** The HMAC of the empty text, the most frequent value in responses. */
@@ -38,10 +45,17 @@ export class AuditSalt {
     return this.#source.sealed;
   }
 
+  #hashName(name: Uint8Array | string): string {
+    if (this.sealed || typeof name !== "string" || name.length > LONGEST_KEPT_NAME) return this.hash(name);
+    if (this.#names.size >= NAMES_KEPT) this.#names.clear();
+    return this.#names.getOrInsertComputed(name, () => this.hash(name));
+  }
+
   #current(): LeafHmac | undefined {
     if (this.#source.sealed) {
       this.#key?.wipe();
       this.#key = undefined;
+      this.#names.clear();
       return undefined;
     }
     if (this.#key === undefined) {

@@ -222,7 +222,7 @@ function responseData(
   }
   if (data === undefined || data === null) return "";
   const value = isList && isLongList(data) ? (elidedList(data) as JsonValue) : data;
-  return hashedData(value, salt, mount?.clearResponseKeys);
+  return hashedData(value, isList ? salt.ofNames : salt, mount?.clearResponseKeys);
 }
 
 function isLongList(data: JsonValue): data is { readonly [key: string]: JsonValue } {

@@ -8,6 +8,8 @@ import { assert } from "@strongroom/runtime";
 import type { AuditSalt } from "../salt.ts";
 import { onOneLine, quote } from "./quote.ts";
 
+type Hasher = Pick<AuditSalt, "hash">;
+
 /** More strings or text in one record are replaced by one HMAC over all of it. */
 const MAX_LEAVES = 2048;
 const MAX_CHARACTERS = 256 * 1024;
@@ -26,7 +28,7 @@ const NO_KEYS: ReadonlySet<string> = new Set();
  */
 export function hashedData(
   data: JsonValue,
-  salt: AuditSalt,
+  salt: Hasher,
   clearKeys: ReadonlySet<string> = NO_KEYS,
   fields?: FieldSchemas,
 ): string {
@@ -42,7 +44,7 @@ export function hashedData(
 class TooMuch extends Error {}
 
 class LeafHasher {
-  readonly #salt: AuditSalt;
+  readonly #salt: Hasher;
   readonly #clearKeys: ReadonlySet<string>;
   readonly #fields: FieldSchemas | undefined;
   #leaves = 0;
@@ -50,7 +52,7 @@ class LeafHasher {
   /** A long name before many numbers is decoded only once. */
   #lastField = NO_FIELD;
 
-  constructor(salt: AuditSalt, clearKeys: ReadonlySet<string>, fields: FieldSchemas | undefined) {
+  constructor(salt: Hasher, clearKeys: ReadonlySet<string>, fields: FieldSchemas | undefined) {
     this.#salt = salt;
     this.#clearKeys = clearKeys;
     this.#fields = fields;
