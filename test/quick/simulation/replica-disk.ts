@@ -53,8 +53,8 @@ export class FaultyDisk implements WalDisk {
     return this.#inner.list();
   }
 
-  read(name: string): Uint8Array {
-    return this.#inner.read(name);
+  read(...part: Parameters<WalDisk["read"]>): Uint8Array {
+    return this.#inner.read(...part);
   }
 
   write(name: string, offset: number, bytes: Uint8Array): void {

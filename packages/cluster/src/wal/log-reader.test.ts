@@ -1,11 +1,16 @@
+import { hash } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { type Entry, type HardState, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { openInlineWal } from "./inline-wal.ts";
 import { readCommitted } from "./log-reader.ts";
-import { createWal } from "./recovery.ts";
-import { segmentName } from "./segment.ts";
+import { NodeWalDisk } from "./node-wal-disk.ts";
+import { createWal, recoverWal } from "./recovery.ts";
+import { SEGMENT_BYTES, segmentName } from "./segment.ts";
 import { MemoryWalDisk } from "./testing/memory-wal-disk.ts";
 import type { WalHandle } from "./types.ts";
 
@@ -63,6 +68,30 @@ describe("a log that is read while it is written", () => {
       }),
       { numRuns: 200 },
     );
+  });
+
+  it("reads records of any size from a file, and little of the zeros after them", () => {
+    const directory = mkdtempSync(join(tmpdir(), "strongroom-wal-"));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const disk = new NodeWalDisk(directory);
+    const events = { onSynced: () => {}, onFatal: (error: Error) => expect.unreachable(error.message) };
+    const wal = openInlineWal(createWal(disk, identity), { schedule: (turn) => turn() }, { disk, events });
+    const entries = [10, 200_000, 100_000, 700_000, 0, 300_000].map((length, at): Entry => {
+      const data = new Uint8Array(length).fill(at, 0, length / 2);
+      return { index: toIndex(at + 1), term: toTerm(1), type: "EntryNormal", data };
+    });
+    for (const entry of entries) {
+      const hardState = { term: toTerm(1), vote: toNodeId(1), commit: toIndex(0) };
+      wal.append({ token: entry.index, entries: [entry], hardState });
+    }
+    const reads = vi.spyOn(disk, "read");
+    const hashed = (list: Iterable<Entry>) =>
+      Array.from(list, (each) => ({ ...each, data: hash("sha256", each.data) }));
+    expect(hashed(readCommitted(disk, { from: 1, to: entries.length }))).toEqual(hashed(entries));
+    expect(reads.mock.results.reduce((sum, { value }) => sum + value.length, 0)).toBeLessThan(SEGMENT_BYTES / 4);
+    const recovered = recoverWal(disk);
+    expect(recovered.status === "ok" && hashed(recovered.entries)).toEqual(hashed(entries));
+    disk.close();
   });
 
   it("ends at a missing segment or broken record, and never returns anything wrong", () => {

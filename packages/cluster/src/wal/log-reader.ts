@@ -5,11 +5,13 @@
  */
 import type { Entry } from "@strongroom/raft";
 import { decodeEntries, decodeHead, decodeInstalled, type EntriesPayload } from "./payload.ts";
-import { RECORD_TYPE, type RecordFrame, readRecord } from "./record.ts";
+import { RECORD_TYPE, type RecordFrame, readRecord, statedRecordBytes } from "./record.ts";
 import { segmentName, segmentSequences } from "./segment.ts";
 import type { WalDisk } from "./wal-disk.ts";
 
 export type LogFiles = Pick<WalDisk, "list" | "read">;
+
+const READ_BYTES = 256 * 1024;
 
 /**
  * The entries from `from` to `to` in order, each in its final version; ends early if the log lacks some. `to` must be
@@ -22,27 +24,39 @@ export function* readCommitted(
   const pending = new PendingEntries(from, to);
   let before: RecordFrame | undefined;
   for (const name of segmentsFrom(disk, from)) {
-    const bytes = disk.read(name);
-    for (let at = 0; ; at += before.bytes) {
-      const record = nextRecord(bytes, at, before);
-      // If something is missing between two segments, it may have replaced the entries before it.
-      if (record === undefined && at === 0) return;
-      if (record === undefined) break;
+    const endOfPrevious = before;
+    for (const record of recordsIn(disk, name)) {
+      if (before !== undefined && !follows(record, before)) break;
       before = record;
       if (record.type === RECORD_TYPE.entries) yield* pending.group(decodeEntries(record.payload));
       else if (record.type === RECORD_TYPE.installed)
         pending.installed(decodeInstalled(record.payload).installed.metadata.index);
       if (pending.isDone) return;
     }
+    // If something is missing between two segments, it may have replaced the entries before it.
+    if (before === endOfPrevious) return;
   }
   yield* pending.rest();
 }
 
-/** The record at `at` if it directly follows `before` in the log. */
-function nextRecord(bytes: Uint8Array, at: number, before: RecordFrame | undefined): RecordFrame | undefined {
-  const record = readRecord(bytes, at);
-  if (record === undefined || before === undefined) return record;
-  return record.position === before.position + before.bytes && record.chain === before.crc ? record : undefined;
+/** Yields the records of a segment up to the first incomplete one. It reads little of the zeros after them. */
+function* recordsIn(disk: LogFiles, name: string): Generator<RecordFrame, void, void> {
+  for (let offset = 0; ; ) {
+    let bytes = disk.read(name, { offset, length: READ_BYTES });
+    const length = statedRecordBytes(bytes);
+    if (length > bytes.length) bytes = disk.read(name, { offset, length });
+    let at = 0;
+    for (let record = readRecord(bytes, at); record !== undefined; record = readRecord(bytes, at)) {
+      yield record;
+      at += record.bytes;
+    }
+    if (at === 0) return;
+    offset += at;
+  }
+}
+
+function follows(record: RecordFrame, before: RecordFrame): boolean {
+  return record.position === before.position + before.bytes && record.chain === before.crc;
 }
 
 /** Holds back entries that may still be overwritten until the log records them as committed. */
@@ -98,7 +112,7 @@ function segmentsFrom(disk: LogFiles, from: number): readonly string[] {
   for (const sequence of segmentSequences(disk.list()).reverse()) {
     const name = segmentName(sequence);
     names.unshift(name);
-    const head = readRecord(disk.read(name), 0);
+    const [head] = recordsIn(disk, name);
     if (head?.type === RECORD_TYPE.head && decodeHead(head.payload).base.index < from) break;
   }
   return names;

@@ -3,17 +3,18 @@ import {
   closeSync,
   constants,
   fdatasyncSync,
+  fstatSync,
   openSync,
   readdirSync,
-  readFileSync,
+  readSync,
   renameSync,
   rmSync,
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
-import { plainBytes } from "@strongroom/runtime";
 import { makePrivateDirectory, syncDirectory } from "@strongroom/storage";
-import type { WalDisk } from "./wal-disk.ts";
+import { type ByteRange, type WalDisk, WHOLE_FILE } from "./wal-disk.ts";
+import { BLOCK_BYTES, isZero } from "./zeros.ts";
 
 export class NodeWalDisk implements WalDisk {
   readonly #directory: string;
@@ -30,8 +31,23 @@ export class NodeWalDisk implements WalDisk {
     return readdirSync(this.#directory);
   }
 
-  read(name: string): Uint8Array {
-    return plainBytes(readFileSync(this.#path(name)));
+  /** Leaves the pages of zeros untouched, so the unused part of a segment takes no memory while its entries are kept. */
+  read(name: string, { offset, length }: ByteRange = WHOLE_FILE): Uint8Array {
+    const descriptor = openSync(this.#path(name), "r");
+    try {
+      const bytes = new Uint8Array(Math.max(0, Math.min(length, fstatSync(descriptor).size - offset)));
+      const buffer = new Uint8Array(BLOCK_BYTES);
+      for (let at = 0; at < bytes.length; ) {
+        const count = readSync(descriptor, buffer, 0, Math.min(buffer.length, bytes.length - at), offset + at);
+        if (count === 0) return bytes.subarray(0, at);
+        const block = buffer.subarray(0, count);
+        if (!isZero(block)) bytes.set(block, at);
+        at += count;
+      }
+      return bytes;
+    } finally {
+      closeSync(descriptor);
+    }
   }
 
   write(name: string, offset: number, bytes: Uint8Array): void {

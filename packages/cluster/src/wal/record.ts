@@ -87,6 +87,12 @@ export function readRecord(bytes: Uint8Array, offset: number): RecordFrame | und
   };
 }
 
+/** Returns the size that the header at the start of `bytes` states, which nothing has verified. It is 0 without a header. */
+export function statedRecordBytes(bytes: Uint8Array): number {
+  if (bytes.length < RECORD_HEADER_BYTES) return 0;
+  return recordBytes(new DataView(bytes.buffer, bytes.byteOffset).getUint32(8));
+}
+
 export function setUint53(view: DataView, at: number, value: number): void {
   view.setUint32(at, Math.floor(value / U32));
   view.setUint32(at + 4, value % U32);

@@ -22,6 +22,7 @@ import {
 } from "./segment.ts";
 import type { InstalledSnapshot, WalContents, WalIdentity, WalRecovery, WalSegment } from "./types.ts";
 import type { WalDisk } from "./wal-disk.ts";
+import { lengthBeforeZeros } from "./zeros.ts";
 
 /** Creates the log of a new node. `installed` names its first generation, if that is not the initial one. */
 export function createWal(
@@ -93,7 +94,7 @@ class Scan {
   }
 
   finish(): WalContents {
-    const end = this.#endOfTail();
+    const end = this.#used + lengthBeforeZeros(this.#bytes.subarray(this.#used));
     this.#refuseDamage(end);
     const tornBytes = this.#cutTornTail(end);
     this.#disk.remove(NEXT_SEGMENT);
@@ -172,12 +173,6 @@ class Scan {
         throw this.#damage(`a record is unreadable although the log was synced up to ${record.synced} later`);
       }
     }
-  }
-
-  #endOfTail(): number {
-    let end = this.#bytes.length;
-    while (end > this.#used && this.#bytes[end - 1] === 0) end--;
-    return end;
   }
 
   #cutTornTail(end: number): number {

@@ -5,7 +5,8 @@
 export interface WalDisk {
   /** Names of all files, in no particular order. */
   list(): readonly string[];
-  read(name: string): Uint8Array;
+  /** Returns the whole file, or what it has of `range`. */
+  read(name: string, range?: ByteRange): Uint8Array;
   /** Creates the file if it is missing and grows it as needed. Writes all of `bytes` or throws. */
   write(name: string, offset: number, bytes: Uint8Array): void;
   /** Makes everything written to the file so far survive a power failure, its length included. */
@@ -17,3 +18,10 @@ export interface WalDisk {
   /** Closes what is open. */
   close(): void;
 }
+
+export interface ByteRange {
+  readonly offset: number;
+  readonly length: number;
+}
+
+export const WHOLE_FILE: ByteRange = { offset: 0, length: Number.POSITIVE_INFINITY };

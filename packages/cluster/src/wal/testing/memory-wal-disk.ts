@@ -4,7 +4,7 @@
  */
 
 import { copyBytes, type Random } from "@strongroom/runtime";
-import type { WalDisk } from "../wal-disk.ts";
+import { type ByteRange, type WalDisk, WHOLE_FILE } from "../wal-disk.ts";
 
 const SECTOR_BYTES = 512;
 const EMPTY_SECTOR = new Uint8Array(SECTOR_BYTES);
@@ -25,8 +25,8 @@ export class MemoryWalDisk implements WalDisk {
   }
 
   /** A copy. */
-  read(name: string): Uint8Array {
-    return copyBytes(this.#file(name).bytes);
+  read(name: string, { offset, length }: ByteRange = WHOLE_FILE): Uint8Array {
+    return copyBytes(this.#file(name).bytes.subarray(offset, offset + length));
   }
 
   write(name: string, offset: number, bytes: Uint8Array): void {
