@@ -247,6 +247,7 @@ function settingsOf(choices: DevChoices): NodeSettings {
     workers: 1,
     limits: {},
     bodyMemoryBytes: 4 * listener.maxRequestBytes,
+    isMemoryShort: false,
     sharesPorts: false,
     logLevel,
     logFormat,

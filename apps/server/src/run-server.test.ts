@@ -56,7 +56,7 @@ describe("a server", () => {
   it.runIf(IS_LINUX)("keeps its memory out of core dumps", async () => {
     const { args, threads } = await configured();
     writeFileSync(CORE_FILTER, "0x33");
-    const ended = runServer(args, threads.start);
+    const ended = runServer(args, threads);
     await until(() => printed.includes("server started"));
     send("SIGTERM");
     expect([await ended, readFileSync(CORE_FILTER, "utf8")]).toEqual([0, "00000000\n"]);
@@ -68,13 +68,13 @@ describe("a server", () => {
     mkdirSync(data, { mode: 0o700 });
     if (process.getuid?.() === 0) chownSync(data, 4711, 4711);
     else vi.spyOn(process as { getuid(): number }, "getuid").mockReturnValue(0);
-    await expect(runServer(args, threads.start)).rejects.toThrow(`belongs to user ${statSync(data).uid}`);
+    await expect(runServer(args, threads)).rejects.toThrow(`belongs to user ${statSync(data).uid}`);
     expect(readdirSync(data)).toEqual([]);
   });
 
   it("says where it listens, reloads on SIGHUP, and ends all threads on SIGTERM", async () => {
     const { args, threads, pidFile, directory } = await configured();
-    const ended = runServer(args, threads.start);
+    const ended = runServer(args, threads);
     await until(() => printed.includes("server started"));
     expect(printed).toMatch(/Listener 1: tcp \(addr: "127\.0\.0\.1:\d+", tls: "disabled"\)\n +gRPC Listener: /);
     expect(printed).toContain(`Storage: raft (${directory}/data)\n`);
@@ -90,7 +90,7 @@ describe("a server", () => {
 
   it("ends with the code 1 if a thread fails", async () => {
     const { args, threads } = await configured();
-    const ended = runServer({ ...args, logFormat: "JSON" }, threads.start);
+    const ended = runServer({ ...args, logFormat: "JSON" }, threads);
     await until(() => printed.includes("server started"));
     threads.get("replica 1").say({ type: "fatal", message: "inconsistent" });
     expect([await ended, threads.running]).toEqual([1, []]);
@@ -103,15 +103,14 @@ describe("a server", () => {
       threads.get("replica 1").say({ type: "fatal", message: "inconsistent" });
       worker.say({ type: "ready" });
     };
-    expect([await runServer(args, threads.start), threads.running]).toEqual([1, []]);
+    expect([await runServer(args, threads), threads.running]).toEqual([1, []]);
     expect(printed).not.toContain("server started");
   });
 
   it("starts no thread with bad arguments, a port that is taken, or a debugger", async () => {
     const { url } = await serve((_request, response) => response.end());
     const { args, threads, file } = await configured(Number(new URL(url).port));
-    const refusal = (changes: Partial<ServerArguments>) =>
-      expect(runServer({ ...args, ...changes }, threads.start)).rejects;
+    const refusal = (changes: Partial<ServerArguments>) => expect(runServer({ ...args, ...changes }, threads)).rejects;
     await refusal({ configFiles: [] }).toThrow("Say which configuration to use");
     await refusal({ logLevel: "loud" }).toThrow('Unknown log level "loud"');
     await refusal({ logFormat: "xml" }).toThrow('Unknown log format "xml"');
@@ -142,7 +141,7 @@ describe("a CA beside plain HTTP to another machine", () => {
     const { args, threads, file } = await configured();
     writeFileSync(file, change(readFileSync(file, "utf8")));
     expect(() => checkConfig([file])).toThrow(remedy);
-    await expect(runServer(args, threads.start)).rejects.toThrow(remedy);
+    await expect(runServer(args, threads)).rejects.toThrow(remedy);
     expect(threads.events).toEqual([]);
   });
 });

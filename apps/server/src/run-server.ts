@@ -25,7 +25,7 @@ import { Admission } from "./node/admission.ts";
 import { createWithRoom } from "./node/full-disk.ts";
 import { trimIdleHeap } from "./node/idle-heap.ts";
 import { hasCluster } from "./node/retry-join.ts";
-import { startThread } from "./node/start-thread.ts";
+import { startThread, tuneThreads } from "./node/start-thread.ts";
 import type { Supervisor } from "./node/supervisor.ts";
 import { WaitingListener } from "./node/waiting-listener.ts";
 import { auditSettings } from "./settings/audit-settings.ts";
@@ -51,12 +51,19 @@ export interface ServerArguments extends Omit<DevArguments, "logLevel" | "logFor
 /** Each returns false if it has failed, and logs the reason. */
 type Reloaders = Readonly<Record<Subsystem, () => boolean>>;
 
+interface Threads {
+  readonly start: typeof startThread;
+  readonly tune: typeof tuneThreads;
+}
+
+const OWN_THREADS: Threads = { start: startThread, tune: tuneThreads };
+
 /** A member must hear of a node that has just joined before it certifies it. */
 const CERTIFICATE_WAIT_MS = 10_000;
 const CERTIFICATE_ROUND_TRIPS = 20;
 
 /** Returns the process's exit code when the node has ended. Throws a typed error if it cannot start. */
-export async function runServer(args: ServerArguments, threads: typeof startThread = startThread): Promise<number> {
+export async function runServer(args: ServerArguments, threads: Threads = OWN_THREADS): Promise<number> {
   // The mask is that of the whole process, so it is set before any thread starts.
   keepNewFilesPrivate();
   const logLevel = args.logLevel === undefined ? undefined : levelOf(args.logLevel);
@@ -128,7 +135,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
       waiting,
       certificates: () => certificates.current,
       logBuffer: logs.buffer,
-      startThread: threads,
+      startThread: threads.start,
       onHttpsCertificate: () => {
         certificates.reload();
         certified.resolve();
@@ -145,6 +152,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
       throw error;
     });
   running = supervisor;
+  threads.tune();
   // The certificates may have changed while the workers started.
   supervisor.reloadCertificates();
   const joinsNow = isNew && settings.joinToken !== undefined;

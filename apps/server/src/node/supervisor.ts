@@ -5,7 +5,6 @@
  * So does a full disk, once there is room.
  */
 import { join } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
 import { SharedKeys } from "@strongroom/barrier";
 import { asError, type MetricsSnapshot, StrongroomError } from "@strongroom/runtime";
@@ -120,8 +119,6 @@ export class Supervisor {
       if (this.#closing !== undefined) return;
       // The replica has locked the data directory, and no worker writes.
       prepareAuditDirectory(this.#settings, this.#parts);
-      // For the workers, which trim their heaps when idle. V8's reducer also runs under load, and discards optimized code.
-      setFlagsFromString("--no-memory-reducer");
       await this.#startWorkers();
       if (!this.#isFull) this.#fullDisk.recovered();
     } catch (error) {
@@ -404,7 +401,10 @@ export class Supervisor {
   }
 
   #spawn(name: ThreadName, workerData: unknown, transferList: readonly MessagePort[]): Worker {
-    const thread = this.#parts.startThread(name, workerData, transferList);
+    const thread = this.#parts.startThread(name, workerData, {
+      transferList,
+      isMemoryShort: this.#settings.isMemoryShort,
+    });
     thread.on("error", (error) => this.#threadFailed(thread, asError(error)));
     return thread;
   }

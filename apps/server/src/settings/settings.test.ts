@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClusterCa, NodeIdentity, signNodeCertificate } from "@strongroom/cluster";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { parseServerConfigs } from "../config/index.ts";
 import { defaultWorkers, resolveSettings } from "./settings.ts";
 
@@ -54,6 +54,24 @@ describe("join_file", () => {
     writeFileSync(join(directory, "token"), "\n");
     makeMember();
     expect(joinTokenOf()).toBeUndefined();
+  });
+});
+
+describe("a memory limit", () => {
+  it.each([
+    [0, 4, false],
+    [512, 1, true],
+    [1024, 1, false],
+    [1024, 2, true],
+    [2048, 4, false],
+  ])("of %i MiB for %i workers means smaller heaps: %s", (mebibytes, workers, isShort) => {
+    const limit = vi.spyOn(process, "constrainedMemory").mockReturnValue(mebibytes * 2 ** 20);
+    onTestFinished(() => limit.mockRestore());
+    const source = `storage "raft" { path = "${directory}/data" }
+      listener "tcp" { tls_disable = true }
+      workers = ${workers}`;
+    const config = parseServerConfigs([{ name: "c.hcl", source }]);
+    expect(resolveSettings(config, { joinToken: undefined, logLevel: undefined }, world).isMemoryShort).toBe(isShort);
   });
 });
 

@@ -54,6 +54,8 @@ export interface NodeSettings {
   readonly pace: Pace;
   readonly disk: DiskThresholds;
   readonly workers: number;
+  /** True if a container's memory limit is below the sizing for these workers. The threads then have smaller heaps. */
+  readonly isMemoryShort: boolean;
   /** Limit for the bodies of all unfinished requests together. */
   readonly bodyMemoryBytes: number;
   /** The limits that differ from the defaults. */
@@ -115,6 +117,8 @@ export function resolveSettings(
       "initialize needs a seal with a key service, because there is no client to receive key shares. Without one, run strongroom operator init.",
     );
   }
+  const memoryLimitBytes = process.constrainedMemory();
+  const workers = SHARES_PORTS ? (config.workers ?? defaultWorkers(availableParallelism(), memoryLimitBytes)) : 1;
   return {
     dataDirectory: config.storage.path,
     audit: auditSettings(config),
@@ -135,7 +139,8 @@ export function resolveSettings(
     nonVoter: config.storage.nonVoter,
     disk: { lowBytes: config.storage.minFreeBytes, reserveBytes: Math.floor(config.storage.minFreeBytes / 4) },
     pace: { heartbeatMs: config.storage.heartbeatMs, electionMs: config.storage.electionMs },
-    workers: SHARES_PORTS ? (config.workers ?? defaultWorkers(availableParallelism(), process.constrainedMemory())) : 1,
+    workers,
+    isMemoryShort: workers > workersWithin(memoryLimitBytes),
     bodyMemoryBytes: Math.max(
       BODY_MEMORY_BYTES_MIN,
       ...config.listeners.map(({ maxRequestBytes }) => BODIES_AT_ONCE * maxRequestBytes),
@@ -160,12 +165,17 @@ export function resolveSettings(
   };
 }
 
-/** One worker a core, as far as the memory limit of a container allows. 0 means no limit. See the sizing in the manual. */
+/** One worker a core, as far as the memory limit of a container allows. */
 export function defaultWorkers(cores: number, memoryLimitBytes: number): number {
-  if (memoryLimitBytes === 0) return cores;
+  return Math.max(1, Math.min(cores, workersWithin(memoryLimitBytes)));
+}
+
+/** Returns the workers that the sizing in the manual allows. A limit of 0 means none. */
+function workersWithin(memoryLimitBytes: number): number {
+  if (memoryLimitBytes === 0) return Number.POSITIVE_INFINITY;
   const shares = Math.floor(memoryLimitBytes / WORKER_MEMORY_BYTES);
   // On a small node the replica and the log need a share of their own.
-  return Math.max(1, Math.min(cores, shares < 4 ? shares - 1 : shares));
+  return shares < 4 ? shares - 1 : shares;
 }
 
 /** Of nodes that join each other with `retry_join`, only the first in the list founds the cluster. */

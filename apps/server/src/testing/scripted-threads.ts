@@ -67,6 +67,9 @@ export class ScriptedThreads {
   readonly scripts: Record<string, (thread: ScriptedThread) => void> = {};
   readonly #threads = new Map<string, ScriptedThread>();
 
+  /** V8's flags would also hold for the other tests of this process. */
+  readonly tune = (): void => {};
+
   readonly start: typeof startThread = (name: ThreadName, data) => {
     const kind = name.replace("-thread", "");
     const label = `${kind} ${1 + [...this.#threads.keys()].filter((other) => other.startsWith(kind)).length}`;

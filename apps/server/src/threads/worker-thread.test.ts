@@ -16,8 +16,11 @@ it("ends a worker's thread from within, because a termination can abort the proc
     logger: silentLogger,
     logBuffer: SharedLog.create("error").buffer,
     // The server's own function would change V8's flags for the other tests of this process.
-    startThread(name, workerData, ports) {
-      const thread = new Worker(new URL(`${name}.ts`, import.meta.url), { workerData, transferList: [...ports] });
+    startThread(name, workerData, { transferList }) {
+      const thread = new Worker(new URL(`${name}.ts`, import.meta.url), {
+        workerData,
+        transferList: [...transferList],
+      });
       if (name !== "worker-thread") return thread;
       // Only the supervisor's timeout can then terminate it, which gives the exit code 1.
       vi.spyOn(thread, "terminate").mockResolvedValueOnce(0);
