@@ -1,10 +1,12 @@
 /** Bundles the sources into `lib`, the code of the npm package `strongroom` and of everything that is built from it. */
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { cpSync, globSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { type OutputChunk, rolldown } from "rolldown";
 import { SYSTEMS } from "./archive.ts";
 import { buildConsole } from "./console.ts";
+import { directBuiltins } from "./direct-builtins.ts";
+import { leanGrpc } from "./lean-grpc.ts";
 import { keptLevelBinding, writeReleasePack } from "./release-pack.ts";
 import { COMMON_OPTIONS } from "./rolldown-options.ts";
 import { licenceTexts, packagesOf, softwareBill } from "./third-party.ts";
@@ -18,6 +20,12 @@ const LOADED_ON_USE = [
     entry: /\/(?:apps\/server\/src\/threads\/|commands\/server\.ts$)/,
     onUse: /\/providers\/provider-api\.ts$|\/(?:aws\/|azure-|google-)credentials\.ts$/,
   },
+  {
+    program: "worker",
+    entry: /\/threads\/worker-thread\.ts$/,
+    onUse:
+      /\/node_modules\/(?:@grpc|@bufbuild)\/|\/packages\/(?:auth|secrets)\/src\/(?!kv\/|cubbyhole\/)[^/]+\/backend\.ts$/,
+  },
   { program: "command", entry: /\/apps\/cli\/src\/main\.ts$/, onUse: /\/node_modules\/yaml\/|\/gen\/catalogue\.ts$/ },
 ];
 
@@ -30,14 +38,13 @@ export async function bundle(root: string, { withManual }: { readonly withManual
   const threads = readdirSync(join(root, THREADS)).filter((name) => /(?<!\.test)\.ts$/.test(name));
   const build = await rolldown({
     ...COMMON_OPTIONS,
-    plugins: [COMMON_OPTIONS.plugins, keptLevelBinding()],
+    plugins: [leanGrpc(), COMMON_OPTIONS.plugins, keptLevelBinding(), directBuiltins()],
     cwd: root,
     input: {
       "bin/strongroom": "apps/cli/bin/strongroom.js",
       // The X.509 writer requires this file from the folder of its own chunk, when it first writes.
       "src/chunks/schemas": "packages/x509/src/schemas.ts",
-      // A worker requires this file for the first mount of one of its types.
-      "src/chunks/backends-on-use": "apps/server/src/backends-on-use.ts",
+      ...backendEntries(root),
       ...Object.fromEntries(threads.map((name) => [`src/threads/${basename(name, ".ts")}`, join(THREADS, name)])),
     },
     preserveEntrySignatures: "allow-extension",
@@ -92,6 +99,16 @@ export async function bundle(root: string, { withManual }: { readonly withManual
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, "THIRD-PARTY-LICENSES.txt"), licenceTexts(packages));
   writeFileSync(join(directory, "strongroom.cdx.json"), softwareBill(packages));
+}
+
+/** A worker requires one of these files for the first mount of its type, by the name that `apps/server/src/backends.ts` derives. */
+function backendEntries(root: string): Record<string, string> {
+  const entries = ["auth", "secrets"].flatMap((name) =>
+    globSync(`packages/${name}/src/*/backend.ts`, { cwd: root })
+      .sort()
+      .map((file) => [`src/chunks/${name}-backend-${basename(dirname(file))}`, file]),
+  );
+  return Object.fromEntries(entries);
 }
 
 /** Throws if each node or each command would load large modules that few of them use. */

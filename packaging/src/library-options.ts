@@ -3,13 +3,13 @@
  * `import.meta`, and its ES module has no `require`.
  */
 import { builtinModules } from "node:module";
-import type { InputOptions, Plugin } from "rolldown";
+import type { InputOptions } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
+import { leanGrpc } from "./lean-grpc.ts";
 import { COMMON_OPTIONS } from "./rolldown-options.ts";
 
-const EMPTY = "\0strongroom:empty";
-/** grpc-js needs these only for channelz, ORCA and proxies, which the client does not use. They would slow each start. */
-const UNUSED_BY_GRPC = new Set(["@grpc/proto-loader", "http"]);
+/** grpc-js needs it only for proxies, which the client does not use. */
+const UNUSED_BY_GRPC = ["http"];
 
 export function libraryOptions(format: "esm" | "cjs"): InputOptions {
   // `lazyHttp` resolves `node:http`.
@@ -18,15 +18,10 @@ export function libraryOptions(format: "esm" | "cjs"): InputOptions {
     ...COMMON_OPTIONS,
     // Only channelz and ORCA read files by this name.
     transform: { define: { __dirname: '"."' } },
-    plugins: [leanGrpc(), COMMON_OPTIONS.plugins, format === "esm" && esmExternalRequirePlugin({ external: builtins })],
-  };
-}
-
-function leanGrpc(): Plugin {
-  return {
-    name: "lean-grpc",
-    resolveId: (specifier, importer) =>
-      UNUSED_BY_GRPC.has(specifier) && importer?.includes("/@grpc/grpc-js/") ? EMPTY : undefined,
-    load: (id) => (id === EMPTY ? "module.exports = {};" : undefined),
+    plugins: [
+      leanGrpc(UNUSED_BY_GRPC),
+      COMMON_OPTIONS.plugins,
+      format === "esm" && esmExternalRequirePlugin({ external: builtins }),
+    ],
   };
 }

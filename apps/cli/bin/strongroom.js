@@ -1,14 +1,8 @@
 #!/usr/bin/env -S node --conditions=source --
 /**
  * Runs a command in a Node that has the flags which it needs. An old Node must get as far as the check of its version, so the
- * file is plain JavaScript, and imports no name that such a Node lacks.
+ * file is plain JavaScript, and imports nothing before that.
  */
-import { existsSync, mkdirSync, statSync } from "node:fs";
-import module from "node:module";
-import os from "node:os";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-
 const NODE_MIN = "26.10";
 
 if (!isAtLeast(process.versions.node, NODE_MIN)) {
@@ -17,6 +11,13 @@ if (!isAtLeast(process.versions.node, NODE_MIN)) {
   );
   process.exit(1);
 }
+
+// An import would also load the parts of these modules that Node loads only on use.
+const { existsSync, mkdirSync, statSync } = process.getBuiltinModule("node:fs");
+const nodeModule = process.getBuiltinModule("node:module");
+const os = process.getBuiltinModule("node:os");
+const { dirname, join } = process.getBuiltinModule("node:path");
+const { fileURLToPath } = process.getBuiltinModule("node:url");
 
 const IS_WINDOWS = process.platform === "win32";
 /** Packages export their sources under a condition. In the npm package everything is bundled. */
@@ -107,7 +108,7 @@ function enableCompileCache() {
   const directory = process.env.NODE_COMPILE_CACHE ?? privateCacheDirectory();
   if (!directory) return;
   if (flags === SERVER_FLAGS) process.env.NODE_COMPILE_CACHE = directory;
-  module.enableCompileCache(directory);
+  nodeModule.enableCompileCache(directory);
 }
 
 /** Undefined if no directory belongs only to this user. */

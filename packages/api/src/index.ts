@@ -1,7 +1,6 @@
 /** The HTTP and gRPC listeners: they translate between the wire and the core, and make no decisions of their own. */
 export { BodyMemory, type BodyMemoryOptions } from "./body-memory.ts";
 export type { ForwardedForOptions } from "./forwarded-for.ts";
-export { type GrpcServer, type GrpcServerOptions, type GrpcServerParts, startGrpcServer } from "./grpc/server.ts";
 export type { ConsoleSource, ConsoleState, Site } from "./http/console-pages.ts";
 export { REQUEST_ID_HEADER } from "./http/handler.ts";
 export { type HttpServer, type HttpServerOptions, type HttpServerParts, startHttpServer } from "./http/server.ts";

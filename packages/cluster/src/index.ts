@@ -51,7 +51,7 @@ export {
 export { signSuccessionNotice } from "./identity/succession-notice.ts";
 export { AddressKeeper } from "./membership/address-keeper.ts";
 export { JoinFailedError, joinCluster } from "./membership/join-client.ts";
-export { type JoinAuthority, type JoinedMember, JoinRefusedError, JoinService } from "./membership/join-service.ts";
+export type { JoinAuthority, JoinedMember } from "./membership/join-service.ts";
 export type { JoinToken, JoinTokenOptions, JoinTokenRow } from "./membership/join-token.ts";
 export {
   decodeJoinToken,

@@ -1,7 +1,7 @@
 /** `BatchService` on a real listener, called directly and by the client library. */
 import { connect, createServer, type Socket } from "node:net";
 import { credentials, Metadata, status } from "@grpc/grpc-js";
-import { startGrpcServer } from "@strongroom/api";
+import { startGrpcServer } from "@strongroom/api/grpc";
 import { testBodies } from "@strongroom/api/testing";
 import { type ConnectOptions, StrongroomClient } from "@strongroom/client";
 import type { CoreRequest } from "@strongroom/core";

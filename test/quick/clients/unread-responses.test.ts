@@ -2,7 +2,8 @@
 import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
-import { startGrpcServer, startHttpServer } from "@strongroom/api";
+import { startHttpServer } from "@strongroom/api";
+import { startGrpcServer } from "@strongroom/api/grpc";
 import { testBodies } from "@strongroom/api/testing";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import {

@@ -253,7 +253,6 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "takeover",
   ],
   "apps/server": [
-    "backends-on-use.ts",
     "backends.ts",
     "logger.ts",
     "shared-log.ts",

@@ -1,5 +1,6 @@
 /** Turns a listener's settings into the options of its server, for the workers and for a node that waits. */
-import type { GrpcServerOptions, HttpServerOptions, HttpTlsOptions } from "@strongroom/api";
+import type { HttpServerOptions, HttpTlsOptions } from "@strongroom/api";
+import type { GrpcServerOptions } from "@strongroom/api/grpc";
 import type { TlsSettings } from "../settings/listener-tls.ts";
 import type { ListenerSettings } from "../settings/settings.ts";
 

@@ -13,7 +13,6 @@ import {
   DEFAULT_VERSION_KEEPING,
   demotedNodeKey,
   JOIN_METHOD,
-  JoinService,
   LogTrimmer,
   type MembershipManager,
   NodeWalDisk,
@@ -137,8 +136,12 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     keyServiceDuty,
     ...(keyServices.enabled.some(isStaticSeal) ? [staticKeys] : []),
   ];
-  const admission = new JoinService(joinAuthority({ ...parts, nodes }), { entropy, logger });
-  cluster.serve(JOIN_METHOD, (payload, caller) => admission.handle(payload, caller).finally(() => autopilot.lookIn(0)));
+  const authority = joinAuthority({ ...parts, nodes });
+  cluster.serve(JOIN_METHOD, async (payload, caller) => {
+    // Joins are rare, and their messages need the library for protobuf.
+    const { JoinService } = await import("@strongroom/cluster/join-service");
+    return new JoinService(authority, { entropy, logger }).handle(payload, caller).finally(() => autopilot.lookIn(0));
+  });
   const opening = new JoinOpening({ ...parts, nodes, logger, open: (rootKey) => host.open(rootKey) });
   const memberUnsealing = new MemberUnsealing({
     ...parts,

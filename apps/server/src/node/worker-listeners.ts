@@ -1,5 +1,5 @@
-/** Opens a worker's HTTP and gRPC listeners. */
-import { type ListeningServer, startGrpcServer, startHttpServer, WebSockets } from "@strongroom/api";
+/** Opens a worker's HTTP and gRPC listeners. Only a worker with a gRPC listener loads that library. */
+import { type ListeningServer, startHttpServer, WebSockets } from "@strongroom/api";
 import type { Core } from "@strongroom/core";
 import { asError } from "@strongroom/runtime";
 import { installedSites } from "../console/console-files.ts";
@@ -18,9 +18,10 @@ export async function openServers(parts: WorkerHostParts, core: Core): Promise<r
         { ...serverParts, upgrades: new WebSockets(serverParts) },
       ),
     ),
-    ...settings.grpcListeners.map((listener) =>
-      startGrpcServer({ ...listenerOptions(listener), reusePort }, serverParts),
-    ),
+    ...settings.grpcListeners.map(async (listener) => {
+      const { startGrpcServer } = await import("@strongroom/api/grpc");
+      return startGrpcServer({ ...listenerOptions(listener), reusePort }, serverParts);
+    }),
   ]);
   const servers = opening.flatMap((server) => (server.status === "fulfilled" ? [server.value] : []));
   const failed = opening.find((server) => server.status === "rejected");

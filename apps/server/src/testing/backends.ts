@@ -1,6 +1,7 @@
-/** The server's backends for tests in one process, where a `require` would load second copies of the runner's modules. */
+/** The server's backends for tests in one process. They are imported, so that tools see which files a test uses. */
+import * as auth from "@strongroom/auth";
 import type { BackendFactory } from "@strongroom/logical";
+import * as secrets from "@strongroom/secrets";
 import { allBackends } from "../backends.ts";
-import * as onUse from "../backends-on-use.ts";
 
-export const BACKENDS: readonly BackendFactory[] = allBackends(() => onUse);
+export const BACKENDS: readonly BackendFactory[] = allBackends((category) => (category === "auth" ? auth : secrets));

@@ -3,7 +3,7 @@
  * afterwards, and the recovery key is left in a file for the operator. A cluster whose set-up failed or was interrupted
  * has no administrator, so no server starts on it again.
  */
-import { existsSync, globSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
 import { type Core, type CoreRequest, envelopeJson, InitRefusedError, randomUuid } from "@strongroom/core";
@@ -47,10 +47,10 @@ const KEY_POLL_MS = 2000;
 
 /** Raises a condition while the key's file exists, also where a recovery has set it aside. Returns the function that ends this. */
 export function watchRecoveryKey(
-  { dataDirectory: cwd, initialRequests }: Pick<NodeSettings, "dataDirectory" | "initialRequests">,
+  { dataDirectory, initialRequests }: Pick<NodeSettings, "dataDirectory" | "initialRequests">,
   { metrics, clock, timers }: { readonly metrics: Metrics; readonly clock: Clock; readonly timers: Timers },
 ): () => void {
-  const files = [RECOVERY_KEY, ...globSync(`*/${RECOVERY_KEY}`, { cwd })].map((name) => join(cwd, name));
+  const files = ["", ...readdirSync(dataDirectory)].map((folder) => join(dataDirectory, folder, RECOVERY_KEY));
   const found = () => files.filter((name) => existsSync(name)).map((name) => ({ name }));
   if (!initialRequests?.length && found().length === 0) return () => {};
   const condition = metrics.condition(RECOVERY_KEY_UNCOLLECTED, clock);

@@ -8,24 +8,23 @@ import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { pathTo, type Source, type Survey } from "./entry.ts";
 
 export interface MountSourceParts {
-  readonly backends: readonly BackendFactory[];
   readonly mounts: Mounts;
   readonly namespaces: NamespaceStore;
   readonly namespaceKeys: NamespaceKeys;
 }
 
 export async function* reachedMounts(
-  { backends, mounts, namespaces, namespaceKeys }: MountSourceParts,
+  { mounts, namespaces, namespaceKeys }: MountSourceParts,
   survey: Survey,
   hook: "authorities" | "agedSecrets",
 ): AsyncGenerator<{ factory: BackendFactory; storage: BarrierView; at: (path: string) => string }> {
-  const factories = new Map(backends.filter((each) => hook in each).map((each) => [each.type, each]));
   const [tree, all] = [namespaces.tree(survey.tx, "read"), mounts.all(survey.tx, "read")];
   for (const entry of all.entries.parts.flatMap(({ state }) => state.mounts)) {
-    const factory = factories.get(entry.type);
-    const namespace = factory && tree.ownerOf(entry);
+    const factory = mounts.factoryOf(entry);
+    if (factory?.[hook] === undefined) continue;
+    const namespace = tree.ownerOf(entry);
     const prefix = pathTo(survey, namespace);
-    if (!factory || !namespace || isBehindSeal(namespace) || !namespaceKeys.isOpen(namespace)) continue;
+    if (!namespace || isBehindSeal(namespace) || !namespaceKeys.isOpen(namespace)) continue;
     const mount = prefix !== undefined && survey.viewer.reaches(prefix + entry.path) && all.enabled(entry.uuid);
     if (!mount) continue;
     const storage = inNamespace(survey.tx, namespace, () => mounts.storage(survey.tx, mount));

@@ -107,7 +107,7 @@ export class Mounts {
   /** The table that was last loaded, for hints. */
   #latest: ClusterMounts | undefined;
   readonly #running = new RunningMounts({
-    factoryOf: (entry) => this.#factoryOf(entry),
+    factoryOf: (entry) => this.factoryOf(entry),
     infoOf: (entry) => this.infoOf(entry),
   });
 
@@ -292,7 +292,8 @@ export class Mounts {
     return mountInfoOf(entry, this.#systemTtls, this.#lockouts);
   }
 
-  #factoryOf(entry: MountEntry): BackendFactory | undefined {
+  /** Undefined for a type that this version does not know. */
+  factoryOf(entry: MountEntry): BackendFactory | undefined {
     const { path, type, plugin } = entry;
     if (plugin !== undefined) return this.#plugins?.factoryOf(entry, plugin);
     return this.#factories.get(`${path.startsWith("auth/") ? "auth" : "secret"}/${type}`);
@@ -308,7 +309,7 @@ export class Mounts {
 
   /** The mount's options after a change to `options`. Throws `LogicalError` if the mount cannot have them. */
   retuned(entry: MountEntry, options: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-    const factory = this.#factoryOf(entry);
+    const factory = this.factoryOf(entry);
     const settled = factory?.retune?.(new Map(Object.entries(entry.options)), options) ?? options;
     factory?.create({ type: entry.type, options: settled });
     return settled;
@@ -316,7 +317,7 @@ export class Mounts {
 
   /** Returns the backend that a changed entry would have. It serves no request. */
   backendOf(entry: MountEntry): Mount["backend"] | undefined {
-    return this.#factoryOf(entry)?.create({ type: entry.type, options: new Map(Object.entries(entry.options)) });
+    return this.factoryOf(entry)?.create({ type: entry.type, options: new Map(Object.entries(entry.options)) });
   }
 
   /** See `RunningMounts.borrower`. Such a mount serves only reads that use nothing but its rows. */
@@ -341,7 +342,7 @@ export class Mounts {
 
   /** The mount as clients see it: without its engine's internal options. */
   shown(entry: MountEntry): MountEntry {
-    const own = this.#factoryOf(entry)?.ownOptions;
+    const own = this.factoryOf(entry)?.ownOptions;
     if (own === undefined) return entry;
     return { ...entry, options: Object.fromEntries(Object.entries(entry.options).filter(([name]) => !own.has(name))) };
   }
@@ -404,7 +405,7 @@ export class Mounts {
   revokers(tx: Transaction, { id }: Namespace): readonly RevokingMount[] {
     return this.#revokers.getOrInsertComputed(this.all(tx, "read").of(id), ({ state }) =>
       [...state.mounts, ...state.trashed, ...state.closing].flatMap((entry) => {
-        const revoker = this.#factoryOf(entry)?.revoker;
+        const revoker = this.factoryOf(entry)?.revoker;
         const mount = revoker && this.#running.mountOf(entry);
         return revoker && mount ? { revoker, mount } : [];
       }),
