@@ -38,6 +38,7 @@ import { pluginsBench } from "./plugins.ts";
 import { raftBench } from "./raft.ts";
 import { referencesBench } from "./references.ts";
 import { soakBench } from "./soak.ts";
+import { startBench } from "./start.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   "archive-cost": archiveCostBench,
@@ -75,6 +76,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   raft: raftBench,
   references: referencesBench,
   soak: soakBench,
+  start: startBench,
   approvals: approvalsBench,
 };
 

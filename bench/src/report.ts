@@ -25,6 +25,7 @@ import {
 } from "./kinds/tables.ts";
 import type { Machine } from "./machine.ts";
 import { median } from "./median.ts";
+import { type StartResult, startResultTable } from "./start-table.ts";
 import { markdownTable as table } from "./table.ts";
 
 type Cell = string | number;
@@ -137,6 +138,7 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
     const head = ["kills", "shortest ms", "median ms", "longest ms", "acknowledged writes lost"];
     return table(head, [[gapsMs.length, minMs, medianMs, maxMs, lost]]);
   },
+  restart: () => startResultTable(result<StartResult>("start")),
   memory() {
     const { rows } = result<{ rows: readonly (Figures<"residentMib" | "peakMib"> & { state: string })[] }>("memory");
     const { verdicts } = result<{ verdicts: readonly (readonly { quarters: number[] }[])[] }>("soak");
