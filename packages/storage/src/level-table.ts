@@ -359,7 +359,9 @@ class LevelTableIterator implements TableIterator {
     this.#check.precheck(this.#from);
     let entries: [Uint8Array, Uint8Array][];
     try {
-      entries = await this.#timer.waitFor(this.#native.nextv(count));
+      // The binding takes 32 bits of the count, and reserves memory for as many entries, or ends the process. No page has
+      // more entries than bytes.
+      entries = await this.#timer.waitFor(this.#native.nextv(Math.min(count, PAGE_BYTES)));
     } catch (cause) {
       throw this.#check.failed(`cannot continue to read a range of a table: ${reasonOf(cause)}`, cause);
     }

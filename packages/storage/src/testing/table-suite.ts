@@ -175,6 +175,16 @@ export const TABLE_CLAIMS: readonly TableClaim[] = [
     await iterator.close();
     snapshot.close();
   }),
+  claim("takes any count for a page", async (table) => {
+    await table.write([put("a", "1"), put("b", "2")]);
+    const snapshot = table.snapshot();
+    for (const count of [2 ** 32, Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY]) {
+      const iterator = snapshot.iterator(EVERYTHING);
+      assert.equal((await iterator.next(count)).length, 2);
+      await iterator.close();
+    }
+    snapshot.close();
+  }),
   claim("closes more than once", async (table) => {
     await table.close();
     await table.close();
