@@ -7,7 +7,6 @@ import { otherRelease } from "../http/other-release.ts";
 import { addRotation, hasLogrotate } from "./audit-rotation.ts";
 import { writePublicFile } from "./layout.ts";
 import type { Machine } from "./machine.ts";
-import { originOfConfig } from "./node-config.ts";
 import { reportFinished, type SetupWishes } from "./set-up-cluster.ts";
 
 /** Only the server's user can enter the folders of the data and the configuration. */
@@ -20,7 +19,7 @@ export async function runFinished(
   amend?: SetupWishes["amend"],
 ): Promise<number> {
   const { terminal, layout } = machine;
-  if (originOfConfig(layout) !== "written" && machine.isChangedBy(await machine.askChoices({ hasData: true })))
+  if (await machine.isAskedToChange())
     throw new LocalError(
       `This machine is set up already. To change its settings, edit ${layout.config} and restart the server.`,
     );

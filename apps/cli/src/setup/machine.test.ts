@@ -1,5 +1,6 @@
+import { hash } from "node:crypto";
 import { once } from "node:events";
-import { chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -7,6 +8,7 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Terminal } from "../input/terminal.ts";
 import { layoutOf, provideFolder, writePhase } from "./layout.ts";
 import { Machine } from "./machine.ts";
+import { originOfConfig } from "./node-config.ts";
 import { NodeProcess } from "./node-process.ts";
 import type { NodeFlags } from "./node-questions.ts";
 
@@ -81,6 +83,22 @@ describe("Machine", () => {
       address: { host: "127.0.0.2" },
       seal: { type: "transit", settings: { address: "https://bao.test", key_name: "two" } },
     });
+  });
+
+  it("takes the configuration that an earlier release has written for its own", async () => {
+    const { layout } = await installed({ "tls-alt-name": ["a.test"], unseal: "transit", "seal-option": TRANSIT });
+    const file = join(layout.config, "strongroom.hcl");
+    const [head = "", ...lines] = readFileSync(file, "utf8").split("\n");
+    const body = lines.filter((line) => !line.includes("plugin")).join("\n");
+    writeFileSync(file, `${head.replace(/\(\w+\)/, `(${hash("sha256", body).slice(0, 16)})`)}\n${body}`);
+    expect(originOfConfig(layout)).toBe("setup");
+    writeFileSync(join(root, "token"), "other");
+    const changes = (given: Partial<NodeFlags>) => machineWith(given).isAskedToChange();
+    expect(await changes({})).toBe(false);
+    expect(await changes({ address: "127.0.0.1", "tls-alt-name": ["a.test"], "seal-option": TRANSIT })).toBe(false);
+    expect(await changes({ address: "127.0.0.2" })).toBe(true);
+    expect(await changes({ "seal-option": ["key_name=two"] })).toBe(true);
+    expect(await changes({ "seal-option": [`token=@${join(root, "token")}`] })).toBe(true);
   });
 
   it("replaces the key of an interrupted run only until that has initialized a cluster", async () => {

@@ -24,7 +24,7 @@ import {
   type NodeChoices,
   originOfConfig,
 } from "./node-config.ts";
-import { askNodeChoices, givenNodeFlags, type NodeDefaults, type NodeFlags } from "./node-questions.ts";
+import { askNodeChoices, givenNodeFlags, NO_NODE_FLAGS, type NodeDefaults, type NodeFlags } from "./node-questions.ts";
 import { type Service, serviceFor } from "./service.ts";
 
 export interface MachineParts {
@@ -108,9 +108,19 @@ export class Machine {
     );
   }
 
-  /** True if `install` would write another configuration. */
-  isChangedBy(choices: NodeChoices | undefined): boolean {
-    return this.#files(choices).some(([path, bytes]) => !hasContent(path, bytes));
+  /**
+   * True if the flags ask for another node than the one that an earlier run has configured. It compares the answers and not
+   * the file, which an earlier release has written in other words.
+   */
+  async isAskedToChange(): Promise<boolean> {
+    const { terminal, layout, flags } = this.#parts;
+    const origin = originOfConfig(layout);
+    if (origin !== "setup") return origin !== "written";
+    const defaults = { hasData: true, earlier: this.node, configFolder: layout.config };
+    const asked = await askNodeChoices(terminal, flags, defaults);
+    if ([...asked.secrets].some(([path, bytes]) => !hasContent(path, bytes))) return true;
+    const present = await askNodeChoices(terminal, NO_NODE_FLAGS, defaults);
+    return configText(asked, layout) !== configText(present, layout);
   }
 
   /** Throws `LocalError` if the server would not write to one of the folders. */
@@ -163,8 +173,9 @@ export class Machine {
     const needsRestart = service.install(
       [dataDirectory, ...folders].filter((folder) => folder !== layout.data && folder !== layout.logs),
     );
-    if (needsRestart || this.isChangedBy(choices)) await this.stop();
-    for (const [path, bytes] of this.#files(choices)) this.writeForServer(path, bytes);
+    const files = this.#files(choices);
+    if (needsRestart || files.some(([path, bytes]) => !hasContent(path, bytes))) await this.stop();
+    for (const [path, bytes] of files) this.writeForServer(path, bytes);
   }
 
   /** Writes a file that only this user and the server can read. */

@@ -52,6 +52,18 @@ export const NODE_FLAGS = {
 
 export type NodeFlags = FlagValues<typeof NODE_FLAGS> & { readonly yes: boolean };
 
+/** With these, each answer is that of the earlier run. */
+export const NO_NODE_FLAGS: NodeFlags = {
+  address: undefined,
+  listen: undefined,
+  name: undefined,
+  "cluster-name": undefined,
+  "tls-alt-name": [],
+  unseal: undefined,
+  "seal-option": [],
+  yes: true,
+};
+
 export interface NodeDefaults {
   readonly configFolder: string;
   /** The node that an earlier run has configured. */
