@@ -5,13 +5,13 @@ import { withoutControls } from "../../output/stream-output.ts";
 
 const VERBS = { added: "adds", changed: "changes", written: "writes", removed: "removes" } as const;
 
-/** Returns one line for a list. `subject` is the secret or the folder that the title names, which the line leaves out. */
+/** Returns one line for a list. `subject` is the secret or folder of the title, and is left out unless a secret lies elsewhere. */
 export function effectLine({ secrets, more_secrets: more, notes }: SecretsEffect, subject: string): string {
-  const folder = subject.endsWith("/") ? subject : undefined;
+  const hasAll = subject.endsWith("/") && secrets.every(({ name }) => name.startsWith(subject));
   const parts = secrets.map((secret) => {
     const { name } = secret;
     if (name === subject && secrets.length === 1) return keysLine(secret);
-    return `${folder && name.startsWith(folder) ? name.slice(folder.length) : name}: ${keysLine(secret)}`;
+    return `${hasAll ? name.slice(subject.length) : name}: ${keysLine(secret)}`;
   });
   return [...parts, ...(more > 0 ? [`and ${more} more secrets`] : []), ...notes].join("; ");
 }
