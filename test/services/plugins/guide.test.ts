@@ -59,7 +59,8 @@ afterAll(async () => {
 
 it("leads from the program of a database to a credential that works", async () => {
   const address = { "redis.example.com": "127.0.0.1", "port=6379": `port=${redis.port}`, "vault-admin": "default" };
-  const output = await shell(exampleOf(PAGE, address, 1), SERVICE_PASSWORD);
+  const piped = { "-ask=password database/config/cache": "database/config/cache password=-" };
+  const output = await shell(exampleOf(PAGE, { ...address, ...piped }, 1), SERVICE_PASSWORD);
   await readAs(printed(output, "username"), printed(output, "password"));
   await expect(
     shell("strongroom plugin deregister -version=0.7.0 database vault-plugin-database-redis"),

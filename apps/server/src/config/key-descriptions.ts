@@ -248,10 +248,10 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
     keys: {
       path: ["An absolute path, which no other node uses.", "`audit` in the data directory"],
       fsync: ["Syncs the records before the response is sent, so that they survive a power failure.", "`false`"],
-      segment_size: ["The size at which a stream continues in a new file.", "64 MiB"],
+      segment_size: ["The size in bytes at which a stream continues in a new file.", "64 MiB"],
       segment_age: ["The age at which a stream continues in a new file.", "`24h`"],
       retention_size: [
-        "The size above which the oldest files of the busiest tenants are deleted, even if a device has not received them. At least twice `segment_size`. A disk with little room keeps less.",
+        "The size in bytes above which the oldest files of the busiest tenants are deleted, even if a device has not received them. At least twice `segment_size`. A disk with little room keeps less.",
         "4 GiB or half of the volume, whichever is less",
       ],
       retention_age: ["The age at which files are deleted, if all devices have received them.", "`720h`"],
