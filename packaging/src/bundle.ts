@@ -18,7 +18,7 @@ const LOADED_ON_USE = [
   {
     program: "node",
     entry: /\/(?:apps\/server\/src\/threads\/|commands\/server\.ts$)/,
-    onUse: /\/providers\/provider-api\.ts$|\/(?:aws\/|azure-|google-)credentials\.ts$/,
+    onUse: /\/node_modules\/pino\/|\/providers\/provider-api\.ts$|\/(?:aws\/|azure-|google-)credentials\.ts$/,
   },
   {
     program: "worker",

@@ -89,7 +89,7 @@ export async function runDevServer(args: DevArguments): Promise<number> {
 async function serve(settings: NodeSettings, args: DevArguments, caFile: string | undefined): Promise<number> {
   const logs = SharedLog.create(settings.logLevel);
   const logOptions = { shared: logs, format: settings.logFormat, fields: {} };
-  const logger = createLogger({ ...logOptions, name: "core" });
+  const logger = await createLogger({ ...logOptions, name: "core" });
   const keys = SharedKeys.create();
   const metrics = new MetricsRegistry();
   const ended = Promise.withResolvers<number>();
@@ -104,7 +104,7 @@ async function serve(settings: NodeSettings, args: DevArguments, caFile: string 
     ...world,
     settings,
     keys,
-    logger: createLogger({ ...logOptions, name: "raft" }),
+    logger: await createLogger({ ...logOptions, name: "raft" }),
     random: nodeRandom,
     openWal: (directory, wal, events) =>
       openInlineWal(

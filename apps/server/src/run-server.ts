@@ -85,7 +85,7 @@ export async function runServer(args: ServerArguments, threads: Threads = OWN_TH
     isNew: NodeIdentity.open(config.storage.path).membership === undefined,
   }));
   const logs = SharedLog.create(resolved.logLevel);
-  const logger = createLogger({
+  const logger = await createLogger({
     shared: logs,
     name: "server",
     format: resolved.logFormat,

@@ -254,6 +254,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "apps/server": [
     "backends.ts",
+    "json-sink.ts",
     "logger.ts",
     "shared-log.ts",
     "config",

@@ -19,7 +19,7 @@ flushCompileCache();
 
 const { settings, keysBuffer, logBuffer, walPort } = workerData as ReplicaThreadData;
 const main = present(parentPort, "this file is run as a thread");
-const logger = createLogger({
+const logger = await createLogger({
   shared: new SharedLog(logBuffer),
   name: "raft",
   format: settings.logFormat,

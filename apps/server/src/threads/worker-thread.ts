@@ -22,7 +22,7 @@ const { settings, keysBuffer, logBuffer, turnoverBuffer, bodyCounts, bodyTokenCo
   workerData as WorkerThreadData;
 const main = present(parentPort, "this file is run as a thread");
 const logs = new SharedLog(logBuffer);
-const logger = createLogger({
+const logger = await createLogger({
   shared: logs,
   name: "core",
   format: settings.logFormat,
