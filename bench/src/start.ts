@@ -23,9 +23,9 @@ const PORTS_OF_A_NODE = 10;
 export async function startBench(args: readonly string[]): Promise<void> {
   const options = benchOptions(args, {
     baseline: ["18ae0b05", "the commit, or the clone with its bundle, to compare with"],
-    rounds: [13, "pairs of starts"],
+    rounds: [11, "pairs of starts"],
     quiet: [60, "seconds without requests before the memory is taken"],
-    grpc: [0, "1 gives the nodes a gRPC listener"],
+    grpc: [1, "0 leaves out the gRPC listener, which the packages' configurations have"],
     "base-port": [18_500, "first of the nodes' ports"],
     json: ["bench/results/start.json", "where the figures are written"],
   });
