@@ -100,8 +100,8 @@ export class Admission {
         `${this.#peer} belongs to a cluster. Start this node again: it then waits for a join token.`,
       );
     });
-    if (token !== undefined) await supervisor.join(token);
-    this.#notAdmitted.clear();
+    if (token === undefined) this.#notAdmitted.clear();
+    else await supervisor.join(token);
   }
 
   close(): void {
@@ -172,9 +172,7 @@ export class Admission {
         continue;
       }
       try {
-        const started = await startWith({ joinToken, joinTimeoutMs: ATTEMPT_MS });
-        this.#notAdmitted.clear();
-        return started;
+        return await startWith({ joinToken, joinTimeoutMs: ATTEMPT_MS });
       } catch (error) {
         if (!(error instanceof NotAdmittedError)) throw error;
         const pauseMs = backoffMs({ random: nodeRandom }, { ...BACKOFF, failures: failures++ });

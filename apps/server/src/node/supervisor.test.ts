@@ -330,6 +330,21 @@ describe("the admission of a node without a cluster", () => {
     expect([raised(), state.isWaiting]).toEqual([[], false]);
   });
 
+  it("no longer reports that it is not admitted when its first worker starts", async () => {
+    const { threads, start, file, waits, raised } = await admitting();
+    let atWorkerStart: readonly string[] | undefined;
+    threads.scripts["worker 1"] = (thread) => {
+      atWorkerStart = raised();
+      thread.say({ type: "ready" });
+    };
+    const started = start();
+    await until(() => waits.length > 0);
+    expect(raised()).toEqual(["not_admitted"]);
+    writeFileSync(file, "token\n");
+    await started;
+    expect(atWorkerStart).toEqual([]);
+  });
+
   it("founds no second cluster beside a peer's, unless a client forces it", async () => {
     const { threads, start, waits, raised, url } = await admitting({ isFirst: true });
     const started = start();

@@ -13,6 +13,7 @@ import { WorkerTurnover } from "../seal/worker-turnover.ts";
 import { withCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { prepareAuditDirectory } from "../wiring/audit-directory.ts";
+import { NOT_ADMITTED } from "./admission-conditions.ts";
 import { certificateMetrics } from "./certificate-metrics.ts";
 import { FullDisk, isNoRoom } from "./full-disk.ts";
 import { processMetrics } from "./process-metrics.ts";
@@ -117,6 +118,9 @@ export class Supervisor {
     try {
       if (this.#closing === undefined) await this.#startReplica();
       if (this.#closing !== undefined) return;
+      // The replica is a member by now, and may vote before the last worker listens.
+      if (this.#settings.joinToken !== undefined)
+        this.#parts.metrics.condition(NOT_ADMITTED, this.#parts.clock).clear();
       // The replica has locked the data directory, and no worker writes.
       prepareAuditDirectory(this.#settings, this.#parts);
       await this.#startWorkers();
