@@ -98,17 +98,12 @@ export async function joinMachine(
   return report?.conditions.some(({ kind }) => kind === KEY_SERVICE_FAILING) ? EXIT_INCOMPLETE : code;
 }
 
-/**
- * The line has unsealed the node, so only the node's first check shows whether its key service would. It also waits out an
- * election: two voters lose their leader whenever one of them is too busy to answer.
- */
+/** The line has unsealed the node, so only the node's first check shows whether its key service would. */
 async function checkedConditions(connection: Connection, patienceMs: number): Promise<ConditionReport | undefined> {
   const endMs = nodeClock.monotonicMs() + patienceMs;
   for (;;) {
     const report = await finalConditions(connection);
-    const isPending = report?.conditions.some(
-      ({ kind, state }) => kind === "no_leader" || (kind === KEY_SERVICE_FAILING && state === "unknown"),
-    );
+    const isPending = report?.conditions.some(({ kind, state }) => kind === KEY_SERVICE_FAILING && state === "unknown");
     if (!isPending || nodeClock.monotonicMs() > endMs) return report;
     await pause(CHECK_POLL_MS);
   }

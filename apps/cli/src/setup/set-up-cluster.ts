@@ -98,17 +98,23 @@ export async function reportFinished(
   return isSound ? code : EXIT_INCOMPLETE;
 }
 
-/** A node that has just started or changed its certificate may miss a request, so this asks again for a while. */
+/** Asks for a while, until the node reports and no condition is about to change. A node that has just started may miss a request. */
 export async function finalConditions(
   connection: Connection,
   timers: Pick<Timers, "after"> = nodeTimers,
 ): Promise<ConditionReport | undefined> {
   for (let attempt = 1; ; attempt++) {
     const report = await conditionsOf(connection);
-    const isSettled = report !== undefined && (attempt >= FIRST_CHECK_ATTEMPTS || !awaitsFirstCheck(report));
+    const isSettled =
+      report !== undefined && !awaitsLeader(report) && (attempt >= FIRST_CHECK_ATTEMPTS || !awaitsFirstCheck(report));
     if (isSettled || attempt === CONDITION_ATTEMPTS) return report;
     await sleep(timers, CONDITION_PAUSE_MS);
   }
+}
+
+/** Two voters lose their leader whenever one of them starts or is too busy to answer, and then elect one again. */
+function awaitsLeader({ conditions }: ConditionReport): boolean {
+  return conditions.some(({ kind }) => kind === "no_leader");
 }
 
 /** An unsealed node needs a moment to try its audit devices and its backups. */
