@@ -1,6 +1,7 @@
 /** Programs that use the client library while a test does something to the cluster. */
-import { setTimeout as sleep } from "node:timers/promises";
+
 import type { Kv } from "@strongroom/client";
+import { until } from "@strongroom/runtime/testing";
 
 const PROGRAMS = 6;
 
@@ -22,7 +23,7 @@ export class ClientLoad {
   /** Waits for enough further calls after everything so far. */
   async more(calls = 10 * PROGRAMS): Promise<void> {
     const target = this.#calls + calls;
-    while (this.#calls < target && this.wrong.length === 0) await sleep(20);
+    await until(() => this.#calls >= target || this.wrong.length > 0);
   }
 
   async stop(): Promise<void> {

@@ -6,7 +6,6 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { verifyStream } from "@strongroom/audit";
 import type { LocalCluster } from "@strongroom/cli";
 import { until } from "@strongroom/runtime/testing";
@@ -143,7 +142,7 @@ describe("a cluster of three processes", () => {
         if (answer?.status === 200) acknowledged.push(i);
       }
     });
-    await sleep(300);
+    await until(() => acknowledged.length >= 20);
     await cluster.kill(leader);
     const before = acknowledged.length;
     await until(() => acknowledged.length >= before + 20).finally(() => {
@@ -246,13 +245,9 @@ describe("a cluster of three processes", () => {
           return JSON.stringify(json?.data);
         }),
       );
-    let seen = await digests();
     // Waits until the last node has applied what the first has.
-    for (let i = 0; i < 200 && new Set(seen).size > 1; i++) {
-      await sleep(50);
-      seen = await digests();
-    }
-    expect(seen[0]).toMatch(/"sha256":"[0-9a-f]{64}"/);
-    expect(new Set(seen).size).toBe(1);
+    await expect
+      .poll(async () => [...new Set(await digests())])
+      .toEqual([expect.stringMatching(/"sha256":"[0-9a-f]{64}"/)]);
   });
 });

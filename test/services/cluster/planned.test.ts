@@ -5,9 +5,9 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { LocalCluster } from "@strongroom/cli";
 import { StrongroomClient } from "@strongroom/client";
+import { until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ClientLoad } from "../client-load.ts";
 import { createCluster } from "../local-cluster.ts";
@@ -51,7 +51,7 @@ describe("applications with the client library", () => {
         body,
       });
       expect(asked.status).toBe(204);
-      while ((await cluster.leader()) !== next) await sleep(20);
+      await until(async () => (await cluster.leader()) === next);
     }
     await load.more();
     await load.stop();
@@ -69,7 +69,7 @@ describe("applications with the client library", () => {
       await cluster.openNode(index);
       // As the manual says: restart the next node when this one has caught up.
       const reached = await cluster.appliedIndex((index + 1) % 3);
-      while ((await cluster.appliedIndex(index)) < reached) await sleep(20);
+      await until(async () => (await cluster.appliedIndex(index)) >= reached);
     }
     await load.more();
     await load.stop();

@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { closeSync, openSync, readdirSync, readFileSync, renameSync, writeSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { decodeJoinToken } from "@strongroom/cluster";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { filesWith } from "../live-files.ts";
@@ -134,17 +133,9 @@ describe("a server", () => {
     const before = workerThreads(server.pid);
     expect(before).toHaveLength(2);
     expect((await server.call("PUT", "sys/seal", {}, rootToken)).status).toBe(204);
-    let after = workerThreads(server.pid);
-    for (let i = 0; i < 200 && (after.length < 2 || after.some((id) => before.includes(id))); i++) {
-      await sleep(50);
-      after = workerThreads(server.pid);
-    }
-    expect(after).toHaveLength(2);
-    expect(after.filter((id) => before.includes(id))).toEqual([]);
-    for (let i = 0; i < 200; i++) {
-      if ((await server.call("GET", "sys/seal-status").catch(() => undefined))?.status === 200) break;
-      await sleep(50);
-    }
+    const ages = () => workerThreads(server.pid).map((id) => (before.includes(id) ? "old" : "new"));
+    await expect.poll(ages).toEqual(["new", "new"]);
+    await expect.poll(() => server.call("GET", "sys/seal-status")).toMatchObject({ status: 200 });
     await server.call("PUT", "sys/unseal", { key: share });
     expect((await server.call("GET", "auth/token/lookup-self", undefined, rootToken)).status).toBe(200);
   });
