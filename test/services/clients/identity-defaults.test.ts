@@ -6,7 +6,7 @@ import type { LocalCluster } from "@strongroom/cli";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { openTofu } from "../open-tofu.ts";
-import { commandAt, threeNodes } from "../three-nodes.ts";
+import { commandAt, runningNodes } from "../three-nodes.ts";
 
 const CONFIGURATION = `
 terraform {
@@ -36,7 +36,7 @@ resource "vault_identity_mfa_login_enforcement" "staff" {
 `;
 
 let cluster: LocalCluster;
-threeNodes(async (up) => {
+runningNodes(1, async (up) => {
   cluster = up;
 });
 
