@@ -11,7 +11,7 @@ interface Run {
 
 const program = (path: string): string => `exec node --conditions=source test/${path}.ts`;
 const vitest = (suite: string, part = "bundle"): string =>
-  `npm run --silent package -- ${part} && TEST_BUNDLE=1 TEST_SUITE=${suite} vitest run`;
+  `([ -n "$TEST_BUNDLE" ] || npm run --silent package -- ${part}) && TEST_BUNDLE=1 TEST_SUITE=${suite} vitest run`;
 
 export const RUNS: Readonly<Record<string, Run>> = {
   slow: {

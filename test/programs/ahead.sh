@@ -8,7 +8,11 @@ forge kube-apiserver kubernetes-server
 forge mongod mongodb
 forge mysqld mysql-server
 forge weed seaweedfs
-for script in cassandra-jars etcdctl grpcurl helm kubectl openbao opentofu kubeseal osv-scanner plugins sops zlint python django spring-jars; do "$services/$script.sh"; done
+for script in cassandra-jars etcdctl grpcurl helm kubectl openbao opentofu osv-scanner plugins sops zlint python; do "$services/$script.sh"; done
+# Only the slow files of test/tools/vitest/suites.ts use these.
+if [ "${TEST_SLOW:-}" != skip ]; then
+  for script in kubeseal django spring-jars; do "$services/$script.sh"; done
+fi
 for version in 2.0.1 1.21.4; do "$services/vault.sh" $version; done
 # Fills Go's build cache for the tests of the Go library.
 "$services/go-race.sh" -C "$services/../../packages/client-go" vet ./...

@@ -39,6 +39,11 @@ describe(".ci/run", () => {
 `);
   });
 
+  it.each(["clusters", "drills", "pods", "services-1", "packages clusters"])("builds one bundle for %s", (parts) => {
+    const { calls } = run(parts.split(" "));
+    expect(calls.filter((call) => call.startsWith("run package"))).toEqual([calls[1]]);
+  });
+
   it("fails at once without its dependencies", () => {
     expect(run([], "ci")).toMatchObject({ status: 3, calls: ["ci"] });
   });
