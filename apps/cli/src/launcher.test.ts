@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, s
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 const LAUNCHER = fileURLToPath(new URL("../bin/strongroom.js", import.meta.url));
@@ -14,7 +15,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(home, { recursive: true }));
 
-function launch(args: readonly string[], environment: Readonly<Record<string, string>> = {}) {
+function launch(args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
   return new Promise<{ code: unknown; pid: number | undefined; out: string }>((resolve) => {
     const env = { PATH: process.env["PATH"] ?? "", HOME: home, ...environment };
     const child = execFile(process.execPath, [LAUNCHER, ...args], { env }, (error, out) => {
@@ -27,14 +28,16 @@ function launch(args: readonly string[], environment: Readonly<Record<string, st
 function launchAs(version: string) {
   const disguise = `Object.defineProperty(process.versions, "node", { value: "${version}" });`;
   const flags = ["--conditions=source", `--import=data:text/javascript,${encodeURIComponent(disguise)}`];
-  return spawnSync(process.execPath, [...flags, LAUNCHER, "version"], { env: { HOME: home }, encoding: "utf8" });
+  const env = { ...CHILD_ENVIRONMENT, HOME: home };
+  return spawnSync(process.execPath, [...flags, LAUNCHER, "version"], { env, encoding: "utf8" });
 }
 
 describe("the launcher", () => {
   it("runs the command and returns its exit code", async () => {
-    expect(await launch(["version"])).toMatchObject({ code: 0, out: expect.stringMatching(/^Strongroom v/) });
-    expect(await launch(["no-such-command"])).toMatchObject({ code: 1 });
-    expect(await launch(["server", "-help"])).toMatchObject({ code: 0, out: expect.stringContaining("-config") });
+    const cached = (...args: string[]) => launch(args, CHILD_ENVIRONMENT);
+    expect(await cached("version")).toMatchObject({ code: 0, out: expect.stringMatching(/^Strongroom v/) });
+    expect(await cached("no-such-command")).toMatchObject({ code: 1 });
+    expect(await cached("server", "-help")).toMatchObject({ code: 0, out: expect.stringContaining("-config") });
   });
 
   it.each([

@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type Harness, startHarness } from "../testing/harness.ts";
 
@@ -169,7 +170,7 @@ describe("a secret that the server sends only once", () => {
 
   it.each(["> /dev/full", "| true"])("is saved if the output goes %s", async (sink) => {
     const program = [process.execPath, "--conditions=source", join(import.meta.dirname, "../../bin/strongroom.js")];
-    const env = { VAULT_ADDR: harness.address, HOME: "/dev/null" };
+    const env = { ...CHILD_ENVIRONMENT, VAULT_ADDR: harness.address, HOME: "/dev/null" };
     expectSaved(await text(spawn("/bin/sh", ["-c", `"$@" operator init ${sink}`, "sh", ...program], { env }).stderr));
   });
 });
