@@ -35,7 +35,7 @@ export interface AuditDisk {
   create(name: string): AuditFile;
   /** Resolves when the names of all files made before the call would survive a power failure. */
   syncNames(): Promise<void>;
-  /** Opens an existing file for appending. */
+  /** Opens an existing file for appending. A compressed segment cannot be opened. */
   open(name: string): AuditFile;
   /** Undefined if there is no such file. */
   stat(name: string): FileStat | undefined;

@@ -18,16 +18,7 @@ import { type Cancel, StrongroomError } from "@strongroom/runtime";
 import { type DiskLevel, diskLevel, makePrivateDirectory, onNextChange, syncPath } from "@strongroom/storage";
 import { COMPRESSED_SUFFIX } from "./compressed-segment.ts";
 import type { AuditDisk, AuditFile, FileStat } from "./disk.ts";
-import {
-  CompressedReader,
-  compressedFileOf,
-  compressFile,
-  expandFile,
-  namesIn,
-  namesInAside,
-  readAt,
-  withFile,
-} from "./segment-files.ts";
+import { CompressedReader, compressFile, namesIn, namesInAside, readAt, withFile } from "./segment-files.ts";
 
 /** The file system accepted fewer bytes than given: it is full. */
 class ShortWriteError extends StrongroomError {
@@ -70,9 +61,7 @@ export class NodeAuditDisk implements AuditDisk {
   }
 
   open(name: string): AuditFile {
-    const path = join(this.directory, name);
-    if (compressedFileOf(path) !== undefined) expandFile(path, this.#reader);
-    return fileOf(openSync(path, APPEND));
+    return fileOf(openSync(join(this.directory, name), APPEND));
   }
 
   stat(name: string): FileStat | undefined {

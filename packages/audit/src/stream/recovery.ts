@@ -6,7 +6,7 @@ import type { Clock } from "@strongroom/runtime";
 import { closeLine, NO_RECORD } from "./chain.ts";
 import { controlRecord } from "./control-record.ts";
 import type { AuditDisk } from "./disk.ts";
-import { type SegmentName, segmentsOf } from "./names.ts";
+import { type SegmentName, segmentFile, segmentsOf } from "./names.ts";
 import { segmentTail, streamHead } from "./tail.ts";
 
 export interface RecoveredStream {
@@ -36,9 +36,11 @@ function recoverStream(disk: AuditDisk, segments: readonly SegmentName[], clock:
     ...(tornBytes === 0 ? {} : { tornBytes }),
   });
   const line = closeLine(record, { seq: seq + 1, stream: last.stream, prev: head?.hash ?? NO_RECORD });
-  const file = disk.open(last.name);
+  // A compressed segment lacks its end only if it is damaged, or later ones are gone. It stays as it is, for `zstd -d`.
+  const isCompressed = disk.stat(last.name)?.compressedBytes !== undefined;
+  const file = isCompressed ? disk.create(segmentFile(last.stream, last.segment + 1)) : disk.open(last.name);
   try {
-    file.append(Buffer.from(`${midLine ? "\n" : ""}${line}\n`));
+    file.append(Buffer.from(`${midLine && !isCompressed ? "\n" : ""}${line}\n`));
     // Later streams refer to this record. If a power failure removed it, they would wrongly report this stream as
     // damaged.
     file.syncBlocking();

@@ -141,23 +141,11 @@ export function compressFile(path: string): void {
       if (offset !== now.size || now.ctimeMs !== before.ctimeMs || now.nlink === 0)
         throw new CompressedFileError(`${path} has changed during its compression`);
     });
+    // Retention may have looked for the compressed file just before it appeared.
+    if (fstatSync(fd).nlink === 0) rmSync(path + COMPRESSED_SUFFIX, { force: true });
   });
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, OVERLAP_MS);
   rmSync(path, { force: true });
-}
-
-/** Undoes `compressFile`, so that the segment can be appended to. Throws Node's errors. */
-export function expandFile(path: string, reader: CompressedReader): void {
-  const file = path + COMPRESSED_SUFFIX;
-  function* content(): Generator<Buffer> {
-    for (let at = 0, size = reader.size(file); at < size; at += BLOCK_BYTES) yield reader.read(file, at, BLOCK_BYTES);
-  }
-  writeAs(
-    path,
-    content(),
-    withFile(file, (fd) => fstatSync(fd).mtimeMs),
-  );
-  rmSync(file, { force: true });
 }
 
 /** Reads into `into` if the result fits. */
@@ -197,14 +185,14 @@ function plainNames(names: readonly string[]): readonly string[] {
 }
 
 /** The file appears whole and durable, or not at all. Its first name is random, because a thread that is ending may write too. */
-function writeAs(path: string, parts: Iterable<Buffer>, changedMs: number, check?: (written: string) => void): void {
+function writeAs(path: string, parts: Iterable<Buffer>, changedMs: number, check: (written: string) => void): void {
   const unfinished = `${path}.${randomUUID()}${UNFINISHED_SUFFIX}`;
   const fd = openSync(unfinished, "wx", 0o600);
   try {
     for (const part of parts) writeFileSync(fd, part);
     futimesSync(fd, changedMs / 1000, changedMs / 1000);
     fsyncSync(fd);
-    check?.(unfinished);
+    check(unfinished);
     renameSync(unfinished, path);
   } finally {
     closeSync(fd);
