@@ -1,8 +1,8 @@
 /** A thread that searches this node's audit streams or the archive, for one query after the other. */
 import { parentPort, workerData } from "node:worker_threads";
-import { NodeAuditDisk, type SearchPage, searchArchive, searchStreams } from "@strongroom/audit/search";
+import { NodeAuditDisk, newAbsence, type SearchPage, searchArchive, searchStreams } from "@strongroom/audit/search";
 import { present } from "@strongroom/runtime";
-import type { FetchedObject, SearchJob } from "../wiring/audit-search-threads.ts";
+import type { FetchedObject, SearchAnswer, SearchJob } from "../wiring/audit-search-threads.ts";
 import type { SearchResult } from "../wiring/known-readers.ts";
 
 const requests = present(parentPort, "this file is run as a thread");
@@ -14,12 +14,17 @@ requests.on("message", (job: SearchJob) => {
   else void inArchive(job).then((result) => requests.postMessage(result));
 });
 
-function inDirectory({ query, earlier, indexKey }: SearchJob & { readonly source: "directory" }): SearchResult {
+function inDirectory(job: SearchJob & { readonly source: "directory" }): SearchAnswer {
+  const { query, earlier, indexKey, absence = newAbsence() } = job;
   const offsets = earlier?.offsets ?? new Map<string, number>();
   const progress = { page: earlier && (JSON.parse(earlier.page) as SearchPage), offsets };
-  const page = searchStreams(disk, query, { progress, indexKey });
+  const page = searchStreams(disk, query, { progress, indexKey, absence });
   indexKey.fill(0);
-  return { page: JSON.stringify(page), offsets: page.more ? undefined : offsets };
+  return {
+    page: JSON.stringify(page),
+    offsets: page.more ? undefined : offsets,
+    ...(absence.names !== "" && { absence }),
+  };
 }
 
 async function inArchive({ files, ...search }: SearchJob & { readonly source: "archive" }): Promise<SearchResult> {

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
 import type { ArchiveSearch, FetchObject, SearchQuery } from "@strongroom/audit";
+import type { ClientAbsence } from "@strongroom/audit/search";
 import type { Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
 import { startOwnThread } from "@strongroom/os/release";
@@ -15,9 +16,15 @@ export type SearchJob =
       readonly query: SearchQuery;
       readonly earlier: SearchResult | undefined;
       readonly indexKey: Uint8Array;
+      readonly absence: ClientAbsence | undefined;
     }
   /** The thread posts the name of each file to `files`, and gets a `FetchedObject`. */
   | ({ readonly source: "archive"; readonly files: MessagePort } & ArchiveSearch);
+
+export interface SearchAnswer extends SearchResult {
+  /** Set by a search for a client. */
+  readonly absence?: ClientAbsence;
+}
 
 export interface FetchedObject {
   readonly name: string;
@@ -40,6 +47,8 @@ export class AuditSearchThreads {
   readonly #threads = new Slots(RUNNING_MAX);
   /** A tenant's further searches wait here, and not before those of other tenants. */
   readonly #tenants = new Slots(1);
+  /** From the last search for a client. It is kept here, since the thread may end before the next one. */
+  #absence: ClientAbsence | undefined;
   #idle: { readonly thread: Worker; readonly cancelEnd: Cancel } | undefined;
 
   constructor(directory: string, timers: Timers, { searches }: Pick<Budgets, "searches">) {
@@ -52,10 +61,17 @@ export class AuditSearchThreads {
   /** Resolves with a page as JSON. Rejects with `LogicalError` if the node is busy or the search takes too long. */
   search(query: SearchQuery, indexKey: Uint8Array): Promise<string> {
     return this.#inTurn(query, async (signal) => {
-      const result = await this.#run(
-        { source: "directory", query, earlier: this.#known.resultFor(query), indexKey },
+      const { absence, ...result } = await this.#run(
+        {
+          source: "directory",
+          query,
+          earlier: this.#known.resultFor(query),
+          indexKey,
+          absence: query.client === "" ? undefined : this.#absence,
+        },
         signal,
       );
+      this.#absence = absence ?? this.#absence;
       this.#known.remember(query, result);
       return result.page;
     });
@@ -102,12 +118,12 @@ export class AuditSearchThreads {
     }
   }
 
-  async #run(job: SearchJob, signal: AbortSignal): Promise<SearchResult> {
+  async #run(job: SearchJob, signal: AbortSignal): Promise<SearchAnswer> {
     signal.throwIfAborted();
     const thread = this.#takeIdle() ?? this.#start();
     try {
       thread.postMessage(job, job.source === "archive" ? [job.files] : []);
-      const [result] = (await once(thread, "message", { signal })) as [SearchResult];
+      const [result] = (await once(thread, "message", { signal })) as [SearchAnswer];
       signal.throwIfAborted();
       this.#endIdle();
       this.#idle = { thread, cancelEnd: this.#timers.after(IDLE_MS, () => this.#endIdle()) };

@@ -21,9 +21,13 @@ const UNPAIRED_MAX = 50_000;
 const UNSORTED_BYTES_MAX = 32 * 1024 * 1024;
 /** The starts of the records that stand for requests without describing them, from the end of their time on. */
 const SUMMARIES = /","type":"(?:refused"|stream","event":"resumed"|re(?:quest|sponse)","shortened")/y;
-/** Each count of refused requests contains it, whether its requests were too many or could not be recorded. */
-const COUNTED = Buffer.from('refused"');
+/** The third letter of a type tells "refused" and "stream", which may count refused requests, from "request" and "response". */
+const COUNTING_AT = TYPE_START + 2;
+const COUNTING_LETTERS = [...Buffer.from("fr")];
 const SHORTENED = Buffer.from('shortened"');
+
+/** Returns an offset in the first line of interest from the line at `from` on, or -1. */
+type Finder = (lines: Buffer, from: number) => number;
 
 export class Collector {
   /** The time of the earliest records that can be on the page. */
@@ -43,7 +47,8 @@ export class Collector {
   readonly #answered = new Set<string>();
   /** For `only`: the last read of each path, by version or by reader. */
   readonly #lastReads = new Map<string, FoundRequest>();
-  readonly #needles: readonly Buffer[];
+  readonly #finders: readonly Finder[];
+  readonly #clientFinders: readonly Finder[];
   readonly #maySelectIn: (filter: Uint8Array) => boolean;
   /** The times of the first records that may hide a selected request, by the reason. */
   readonly #hidden = new Map<string, string>();
@@ -56,7 +61,14 @@ export class Collector {
     this.#query = query;
     this.#selection = new Selection(query);
     this.#maySelectIn = filterTest(this.#selection.conditions());
-    this.#needles = [...this.#selection.needles, COUNTED, ...(hasShortened ? [SHORTENED] : [])];
+    const summaries = [findCount, ...(hasShortened ? [finderOf(SHORTENED)] : [])];
+    this.#finders = [...this.#selection.needles.map(finderOf), ...summaries];
+    this.#clientFinders = [...this.clientTexts.map((text) => finderOf(Buffer.from(text))), ...summaries];
+  }
+
+  /** The names of the query's client, as records spell them. Empty if it has none, or too many. */
+  get clientTexts(): readonly string[] {
+    return this.#selection.clientTexts;
   }
 
   /** The time of the latest records that can be on the page. It moves back once the page is full. */
@@ -83,13 +95,18 @@ export class Collector {
     return this.isWaiting || this.#maySelectIn(filter);
   }
 
+  /** False only if whole lines cannot change the page of any query with the same `clientTexts`, which must not be empty. */
+  mayConcernClient(lines: Buffer): boolean {
+    return this.#clientFinders.some((find) => find(lines, 0) >= 0);
+  }
+
   /** Reads whole lines, each with its line break. Keeps no reference to them. */
   read(lines: Buffer): void {
-    const searches = this.#needles.map((needle) => ({ needle, at: -1 }));
+    const searches = this.#finders.map((find) => ({ find, at: -1 }));
     for (let from = 0; from < lines.length; ) {
       let hit = lines.length;
       for (const search of searches) {
-        if (search.at < from) search.at = lines.indexOf(search.needle, from);
+        if (search.at < from) search.at = search.find(lines, from);
         if (search.at < 0) search.at = lines.length;
         hit = Math.min(hit, search.at);
       }
@@ -200,6 +217,17 @@ export class Collector {
     this.#end = positionOf(last);
     this.#until = last.time;
   }
+}
+
+function finderOf(needle: Buffer): Finder {
+  return (lines, from) => lines.indexOf(needle, from);
+}
+
+/** Going from line to line is several times faster than a search for so short a word as "refused". */
+function findCount(lines: Buffer, from: number): number {
+  for (let at = from; at < lines.length; at = lines.indexOf(LINE_FEED, at) + 1 || lines.length)
+    if (COUNTING_LETTERS.includes(lines[at + COUNTING_AT] ?? 0)) return at;
+  return -1;
 }
 
 function remember(ids: Set<string>, id: string): void {

@@ -17,6 +17,7 @@ import { segmentFile } from "../stream/names.ts";
 import { NodeAuditDisk } from "../stream/node-disk.ts";
 import { recoverStreams } from "../stream/recovery.ts";
 import { verifyStream } from "../verify.ts";
+import { newAbsence } from "./client-absence.ts";
 import { compressibleSegments, compressSegments } from "./compress-segments.ts";
 import { IndexKeeper } from "./index-keeper.ts";
 import { indexSegments } from "./index-segments.ts";
@@ -158,6 +159,16 @@ describe("a compressed segment", () => {
     expect(files()).toEqual([SECOND, OPEN]);
   });
 
+  it("does not return if retention deletes it just before the compressed file appears", () => {
+    const [{ disk, compress, files }, rename] = [filled(), fs.renameSync];
+    const late = (...paths: unknown[]) => {
+      disk.remove(FIRST);
+      rename(String(paths[0]), String(paths[1]));
+    };
+    replacing(["renameSync"], late, () => compress([FIRST]));
+    expect(files()).toEqual([SECOND, OPEN]);
+  });
+
   it("is read once by a program that follows the directory", async () => {
     const { directory, compress } = filled();
     const seqs: number[] = [];
@@ -186,8 +197,53 @@ describe("a compressed segment", () => {
     if (at < 0) expect(() => verifyStream(directory)).toThrow("is damaged");
     else expect(verifyStream(directory).problems.map(({ kind }) => kind)).toContain("unreadable");
     disk.remove(OPEN);
+    const stored = fs.readFileSync(path);
     expect(recoverStreams(disk, new VirtualTime())).toHaveLength(1);
-    expect(disk.stat(SECOND)?.compressedBytes).toBeUndefined();
+    expect(recoverStreams(disk, new VirtualTime())).toEqual([]);
+    expect(fs.readFileSync(path).equals(stored)).toBe(true);
+  });
+});
+
+describe("searches for one client in segments without an index", () => {
+  const record = (seconds: number, type: string, name: string, path: string) => {
+    const time = new Date(START_MS + seconds * 1000).toISOString();
+    const request = { id: `r${seconds}`, operation: "read", path };
+    return `${JSON.stringify({ time, type, auth: { display_name: name }, request, seq: 1 })}\n`;
+  };
+  const ask = (client: string, path = "*") => ({ ...EVERY_REQUEST, client, path, limit: 1000 });
+
+  it("read the blocks without that client only once, and find what a first search does", () => {
+    const { directory, disk, compress } = filled();
+    fs.appendFileSync(join(directory, FIRST), record(600, "response", "ann", "s/first"));
+    fs.appendFileSync(join(directory, SECOND), record(1200, "response", "bob", "s/second"));
+    compress([FIRST]);
+    const [absence, reads] = [newAbsence(), vi.spyOn(disk, "read")];
+    const search = (query: ReturnType<typeof ask>) => {
+      const expected = searchStreams(disk, query);
+      reads.mockClear();
+      expect(searchStreams(disk, query, { absence })).toEqual(expected);
+      const blocks = reads.mock.calls.filter(([name, , length]) => name !== OPEN && length >= BLOCK_BYTES);
+      return [expected.requests.map(({ path }) => path).join(), blocks.length];
+    };
+    expect(search(ask("ann", "s/other"))).toEqual(["", 6]);
+    expect(search(ask("ann"))).toEqual(["s/first", 1]);
+    fs.writeFileSync(join(directory, SECOND), record(601, "response", "ann", "s/changed"), { flag: "r+" });
+    expect(search(ask("ann"))).toEqual(["s/first,s/changed", 4]);
+    expect(search(ask("bob"))).toEqual(["s/second", 6]);
+  });
+
+  it("each report a count of refused requests, and damage", () => {
+    const { directory, disk, compress } = filled();
+    const count = { time: new Date(START_MS + 600_000).toISOString(), type: "refused", count: 9, errors: {}, seq: 1 };
+    fs.appendFileSync(join(directory, FIRST), `${JSON.stringify(count)}\n`);
+    compress([SECOND]);
+    fs.writeFileSync(join(directory, `${SECOND}.zst`), "damage", { flag: "r+" });
+    const absence = newAbsence();
+    const gaps = () => searchStreams(disk, ask("ann"), { absence }).gaps.map(({ kind }) => kind);
+    expect([gaps(), gaps()]).toEqual([
+      ["counted", "missing"],
+      ["counted", "missing"],
+    ]);
   });
 });
 

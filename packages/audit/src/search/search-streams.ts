@@ -5,6 +5,7 @@ import type { AuditDisk } from "../stream/disk.ts";
 import { bufferOf, TIME_END, timeMsOf, wholeLines } from "../stream/lines.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
 import { REFUSED_OWNER } from "../stream/owners.ts";
+import { AbsentSpans, absenceOf, type ClientAbsence } from "./client-absence.ts";
 import { Collector } from "./collector.ts";
 import { type ExpiredRecords, Expiry, expiryGaps, type Segment } from "./expiry.ts";
 import { type IndexedBlock, readIndex } from "./segment-index.ts";
@@ -28,6 +29,15 @@ export interface SearchOptions {
   readonly progress?: SearchProgress;
   /** The key of the segments' indexes. Without it, the search reads every block of its period. */
   readonly indexKey?: Uint8Array;
+  /** What earlier searches have learned of a client. A search for a client uses and updates it. */
+  readonly absence?: ClientAbsence;
+}
+
+/** A segment, with what lets a search skip parts of it. */
+interface SearchedSegment {
+  readonly name: string;
+  readonly blocks: readonly IndexedBlock[];
+  readonly absence: ClientAbsence | undefined;
 }
 
 export function searchStreams(disk: AuditDisk, query: SearchQuery, options: SearchOptions = {}): SearchPage {
@@ -37,6 +47,7 @@ export function searchStreams(disk: AuditDisk, query: SearchQuery, options: Sear
   if (earlier !== undefined) collector.continueFrom(earlier);
   const sinceMs = collector.since === "" ? 0 : Date.parse(collector.since);
   const files = disk.list();
+  const absence = options.absence && absenceOf(options.absence, collector.clientTexts, files);
   const streams = streamsOf(disk, files);
   const expiry = new Expiry(disk, files, streams);
   const gaps: SearchGap[] = [];
@@ -46,7 +57,12 @@ export function searchStreams(disk: AuditDisk, query: SearchQuery, options: Sear
       const lastMs = segments[i + 1]?.firstMs ?? lastTimeMs(disk, segment);
       if (lastMs + CLOCK_STEP_MS < sinceMs) continue;
       const blocks = (indexKey && readIndex(disk, segment.name, indexKey)) ?? [];
-      const outcome = readSegment(disk, { name: segment.name, blocks }, collector, offsets);
+      const outcome = readSegment(
+        disk,
+        { name: segment.name, blocks, absence: blocks.length === 0 ? absence : undefined },
+        collector,
+        offsets,
+      );
       if (outcome === "deleted") expiry.add(segment.stream, lastMs);
       if (outcome === "damaged")
         gaps.push({ node: "", kind: "missing", message: `a part of ${segment.name} is damaged` });
@@ -91,38 +107,50 @@ function described(disk: AuditDisk, names: readonly SegmentName[]): Segment[] {
 /** Retention may delete the segment before all of it is read. */
 function readSegment(
   disk: AuditDisk,
-  { name, blocks }: { readonly name: string; readonly blocks: readonly IndexedBlock[] },
+  { name, blocks, absence }: SearchedSegment,
   collector: Collector,
   offsets: Map<string, number>,
 ): "read" | "deleted" | "damaged" {
-  const { bytes: size = 1, compressedBytes } = disk.stat(name) ?? {};
+  const stat = disk.stat(name);
+  if (stat === undefined) return "deleted";
+  const spans = absence && new AbsentSpans(absence, name, stat);
+  const isCompressed = stat.compressedBytes !== undefined;
   let isDamaged = false;
-  const known = offsets.get(name) ?? 0;
   const chunk = Buffer.allocUnsafe(BLOCK_BYTES);
   let current = 0;
-  for (let [offset, length] = [known <= size ? known : 0, BLOCK_BYTES]; offset < size; ) {
-    while ((blocks[current]?.end ?? size) <= offset) current++;
+  let offset = startOf(offsets.get(name), stat.bytes);
+  for (let length = BLOCK_BYTES; offset < stat.bytes; offsets.set(name, offset)) {
+    while ((blocks[current]?.end ?? stat.bytes) <= offset) current++;
     const block = blocks[current];
-    if (block !== undefined && !collector.needs(block.filter)) {
-      offset = block.end;
-      offsets.set(name, offset);
+    const skippedTo = unneededEnd(block, collector) ?? spans?.endFrom(offset);
+    if (skippedTo !== undefined) {
+      offset = skippedTo;
       continue;
     }
     // A read beyond the block would decompress the next one too.
-    const bytes = readIfPresent(disk, name, offset, block === undefined ? length : block.end - offset, chunk);
+    const bytes = readIfPresent(disk, name, offset, (block?.end ?? offset + length) - offset, chunk);
     if (bytes === undefined) return "deleted";
-    isDamaged ||= compressedBytes !== undefined && showsDamage(bytes);
-    if (isPast(collector, timeMsOf(bytes))) break;
-    const end = bytes.lastIndexOf(LINE_FEED) + 1;
-    if (end === 0 && bytes.length < length) break;
-    collector.read(bytes.subarray(0, end));
-    offset += end;
-    offsets.set(name, offset);
-    length = end === 0 ? 2 * length : BLOCK_BYTES;
+    isDamaged ||= isCompressed && showsDamage(bytes);
+    const lines = bytes.subarray(0, bytes.lastIndexOf(LINE_FEED) + 1);
+    if (isPast(collector, timeMsOf(bytes)) || (lines.length === 0 && bytes.length < length)) break;
+    if (spans === undefined || isDamaged || collector.mayConcernClient(lines)) collector.read(lines);
+    else spans.add(offset, offset + lines.length);
+    offset += lines.length;
+    length = lines.length === 0 ? 2 * length : BLOCK_BYTES;
   }
   // The next search must find the damage too.
   if (isDamaged) offsets.delete(name);
   return isDamaged ? "damaged" : "read";
+}
+
+/** A segment that has become shorter is read again. */
+function startOf(knownBytes: number | undefined, bytes: number): number {
+  return knownBytes !== undefined && knownBytes <= bytes ? knownBytes : 0;
+}
+
+/** Returns the end of a block that its filter excludes. */
+function unneededEnd(block: IndexedBlock | undefined, collector: Collector): number | undefined {
+  return block === undefined || collector.needs(block.filter) ? undefined : block.end;
 }
 
 export function isPast({ until, isWaiting }: Collector, timeMs: number): boolean {

@@ -24,6 +24,8 @@ const NAMES_SEARCHED_MAX = 16;
 export class Selection {
   /** Each selected line contains one of these, which may be empty. */
   readonly needles: readonly Buffer[];
+  /** Each selected line also contains one of these names of the client, unless the list is empty. */
+  readonly clientTexts: readonly string[];
   readonly #query: SearchQuery;
   readonly #tenantPath: string;
   readonly #tenantIds: ReadonlySet<string> | undefined;
@@ -46,9 +48,10 @@ export class Selection {
     this.#otherNames = new OtherNameIndex(query.otherNames);
     this.#networks = present(Networks.parse(query.addresses), "the query was checked");
     this.#names = query.names ?? (client === "" ? undefined : literalNames(client, this.#tenantPath));
+    this.clientTexts = this.#names === undefined ? [] : textsOf(this.#names);
     const [first = [""], ...others] = [
       requestId === "" ? [] : [quote(requestId).slice(0, -1)],
-      this.#names === undefined ? [] : textsOf(this.#names),
+      this.clientTexts,
       errors ? ['"error'] : [],
       operations.length === 1 && !query.withWrites ? [`"operation":"${operations[0]}"`] : [],
     ].filter((texts) => texts.length > 0);
