@@ -1,4 +1,5 @@
 /** An engine's part of offboarding: which of the values that a client has read or written are still kept. */
+import type { WalkedStorage } from "./decoded-folder.ts";
 import type { AgeSurvey } from "./expiring.ts";
 import type { MountInfo, MountWith, RequestContext } from "./request.ts";
 
@@ -51,10 +52,16 @@ export interface Exposure {
 }
 
 /** A kept version whose values a client has sent. */
-export interface AuthoredVersion extends Pick<PastRead, "timeMs" | "version" | "written"> {
-  /** The display name of the token. */
-  readonly actor: string;
-  readonly entityId: string;
+export type AuthoredVersion = Pick<PastRead, "timeMs" | "version" | "written">;
+
+/** Selects authors. `actor` is the display name of the token. */
+export type AuthorTest = (author: { readonly actor: string; readonly entityId: string }) => boolean;
+
+export interface AuthoredPage {
+  /** The number of secrets that were looked at. */
+  readonly examined: number;
+  /** Those with versions of a selected author. */
+  readonly secrets: readonly { readonly path: string; readonly versions: readonly AuthoredVersion[] }[];
 }
 
 /** The values of a secret that are marked, in the engine's own form. */
@@ -77,11 +84,8 @@ export interface ExposureHooks {
   presentPath(path: string, mount: MountInfo): string | undefined;
   /** Yields the paths that read the secrets of the mount. */
   paths(storage: AgeSurvey["storage"]): AsyncIterable<string>;
-  /** Yields the authors of each secret whose path begins with `folder`. An engine that stores none yields nothing. */
-  authors(
-    storage: AgeSurvey["storage"],
-    folder: string,
-  ): AsyncIterable<{ readonly path: string; readonly versions: readonly AuthoredVersion[] }>;
+  /** Finds the versions of some authors, in the secrets whose paths begin with `folder`. An engine without authors yields nothing. */
+  authors(storage: WalkedStorage, folder: string, selects: AuthorTest): AsyncIterable<AuthoredPage>;
   marksOf(context: Context, path: string): Marks | undefined;
   /** Marks those of the secret's current values that another secret has marked. */
   takeMarks(context: Context, path: string, marks: Marks): Promise<void>;

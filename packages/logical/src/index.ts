@@ -67,6 +67,7 @@ export {
   stateOfReport,
 } from "./consumers.ts";
 export { parseSchedule } from "./cron.ts";
+export type { DecodedFolder, WalkedStorage } from "./decoded-folder.ts";
 export type {
   DelegatingLogin,
   DelegatingToken,
@@ -87,7 +88,15 @@ export {
 export type { RefusalSubcode } from "./errors.ts";
 export { addressWarnings, denied, invalid, invalidField, refused, refusedField, warningsOf } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
-export type { AuthoredVersion, Exposure, ExposureHooks, Marks, PastRead } from "./exposure.ts";
+export type {
+  AuthoredPage,
+  AuthoredVersion,
+  AuthorTest,
+  Exposure,
+  ExposureHooks,
+  Marks,
+  PastRead,
+} from "./exposure.ts";
 export type { FieldElement, FieldSchema, FieldSchemas, FieldType, Meaning, PublicPart, TextPlace } from "./field.ts";
 export { Fields } from "./field.ts";
 export {

@@ -1,6 +1,6 @@
 /** What an engine knows of the versions that it keeps, for the log of changes. */
 import type { LoggedSecret, LoggedVersions } from "./change-log.ts";
-import type { AgeSurvey } from "./expiring.ts";
+import type { WalkedStorage } from "./decoded-folder.ts";
 import type { Mounted, RequestContext } from "./request.ts";
 import type { RowReader } from "./storage.ts";
 
@@ -11,7 +11,7 @@ export interface KeptVersion extends LoggedSecret {
 }
 
 export interface VersionSurvey {
-  readonly storage: AgeSurvey["storage"];
+  readonly storage: WalkedStorage;
   /** Empty, or with a slash at the end. */
   readonly folder: string;
   /** Returns the earliest time that is still of interest. It rises during the survey. */

@@ -1,5 +1,6 @@
 /** The rows below a folder of the barrier, as the source of a `RangeCache`. */
 import type { BarrierView, WalkedRow } from "@strongroom/barrier";
+import type { DecodedFolder } from "@strongroom/logical";
 import { mapKey, type Transaction } from "@strongroom/storage";
 import { folderPages } from "./pages.ts";
 import type { RangeRow, RangeSource } from "./range-cache.ts";
@@ -8,13 +9,8 @@ const ROWS_A_READ = 64;
 /** A decoded row takes about this many times the memory of its bytes. */
 const GROWTH = 2;
 
-export interface CachedFolder<T> {
+export interface CachedFolder<T> extends DecodedFolder<T> {
   readonly view: BarrierView;
-  readonly folder: string;
-  /** `name` is the row's path below the folder. */
-  decode(bytes: Uint8Array, name: string): T;
-  /** Estimates the memory of a value that keeps only a part of its row. */
-  bytesOf?(value: T): number;
 }
 
 export function folderSource<T>(tx: Transaction, cached: CachedFolder<T>): RangeSource<T> {

@@ -63,6 +63,21 @@ const step = fc.oneof(
 );
 
 describe("RangeCache", () => {
+  it("lets walks that run at once collect only as much as one, and frees what an abandoned one has", async () => {
+    const { cache, reads, source, write, walk, newest } = world(1200);
+    for (const name of [0, 1, 2, 3]) for (const each of [0, 1]) await write(each, name, 1);
+    const readsOf = async (each: number) => {
+      reads.count = 0;
+      expect(await walk(source(newest(), each))).toHaveLength(4);
+      return reads.count;
+    };
+    const slow = cache.pages(source(newest(), 0));
+    for (let page = 0; page < 4; page++) await slow.next();
+    expect([await readsOf(1), await readsOf(1)]).toEqual([4, 4]);
+    await slow.return(undefined);
+    expect([await readsOf(1), await readsOf(1)]).toEqual([4, 0]);
+  });
+
   it("yields exactly the rows of each snapshot, also of old ones, while others walk and write", async () => {
     await fc.assert(
       fc.asyncProperty(

@@ -52,6 +52,8 @@ export class RangeCache<T> {
   readonly #entries = new Map<string, Entry<T>>();
   readonly #prefixLengths = new Set<number>();
   #bytes = 0;
+  /** The rows that running walks have collected for the cache. */
+  #collectedBytes = 0;
   #reportedIndex = 0;
 
   /** A range that exceeds `maxBytes` by itself is read at each walk. */
@@ -112,16 +114,24 @@ export class RangeCache<T> {
     return rows;
   }
 
+  /** Walks that run at once share one limit, so that their number does not multiply the memory. */
   async *#read(entry: Entry<T> | undefined, source: RangeSource<T>): AsyncGenerator<readonly T[]> {
-    const rows: RangeRow<T>[] = [];
+    let rows: RangeRow<T>[] | undefined = entry && [];
     let bytes = 0;
-    for await (const page of source.readAll()) {
-      bytes += bytesOf(page);
-      if (bytes <= this.#maxBytes) rows.push(...page);
-      yield page.map(({ value }) => value);
-      await source.tx.pacer.step(page.length);
+    try {
+      for await (const page of source.readAll()) {
+        if (this.#collectedBytes + bytesOf(page) > this.#maxBytes) rows = undefined;
+        rows?.push(...page);
+        const added = rows === undefined ? -bytes : bytesOf(page);
+        bytes += added;
+        this.#collectedBytes += added;
+        yield page.map(({ value }) => value);
+        await source.tx.pacer.step(page.length);
+      }
+    } finally {
+      this.#collectedBytes -= bytes;
     }
-    if (entry !== undefined && bytes <= this.#maxBytes) this.#keep(entry, source, rows);
+    if (entry !== undefined && rows !== undefined) this.#keep(entry, source, rows);
   }
 
   #keep(entry: Entry<T>, { tx, prefix, basis }: RangeSource<T>, rows: readonly RangeRow<T>[]): void {

@@ -4,7 +4,7 @@
  * write reaches a mount that was disabled meanwhile.
  */
 import type { Barrier, BarrierView, DecodedRow, ViewCaches } from "@strongroom/barrier";
-import type { IssuedCredential, LoginRole } from "@strongroom/logical";
+import type { IssuedCredential, LoginRole, WalkedStorage } from "@strongroom/logical";
 import {
   type BackendFactory,
   type FindPlugin,
@@ -389,6 +389,11 @@ export class Mounts {
       this.recordings.record(tx, mount.entry.uuid, changes, nowMs);
     const log = mount.backend.changeLog && !tx.readOnly ? this.#logOf?.(tx, mount) : undefined;
     return Object.assign(view, { announce, log });
+  }
+
+  /** Works like `storage`, for an engine's walks over many rows. */
+  walked(tx: Transaction, mount: Mount): BarrierView & WalkedStorage {
+    return this.#lists.walked(tx, this.storage(tx, mount));
   }
 
   /** Yields the login roles of a mount of the transaction's namespace. They are cached until the mount's next write. */

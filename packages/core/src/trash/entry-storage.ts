@@ -1,6 +1,6 @@
 /** Shows an engine's hooks a deleted object as if it were in its mount, and takes their changes for its entry. */
 import type { BarrierView } from "@strongroom/barrier";
-import type { AgeSurvey, LogicalStorage } from "@strongroom/logical";
+import type { DecodedFolder, LogicalStorage, WalkedStorage } from "@strongroom/logical";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import type { Contents, KeptRow } from "./trash-entry.ts";
 
@@ -10,7 +10,7 @@ import type { Contents, KeptRow } from "./trash-entry.ts";
  */
 export type Reach = "entry" | "mount";
 
-export type TrashedStorage = LogicalStorage & AgeSurvey["storage"];
+export type TrashedStorage = LogicalStorage & WalkedStorage;
 
 export class EntryStorage implements TrashedStorage {
   readonly pacer: LogicalStorage["pacer"];
@@ -66,6 +66,12 @@ export class EntryStorage implements TrashedStorage {
     const rows = this.#below(folder).filter(([path]) => after === undefined || path > fromUtf8(after));
     const page = rows.sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, limit);
     return Promise.resolve(page.map(([path, { value }]) => ({ path, storageKey: utf8(path), value: () => value })));
+  }
+
+  /** Has only the entry's rows. */
+  async *pages<T>(asked: DecodedFolder<T>): AsyncGenerator<readonly T[]> {
+    yield this.#below(asked.folder).map(([path, { value }]) => asked.decode(value, path.slice(asked.folder.length)));
+    await this.pacer.step(this.#rows.size);
   }
 
   #isInMount(path: string): boolean {

@@ -95,7 +95,7 @@ export class TrashedPlaces {
     const entry = listed && inNamespace(tx, namespace, () => trash.get(tx, listed.id));
     if (listed !== undefined && entry === undefined) return undefined;
     return await inNamespaceAsync(tx, namespace, async () => {
-      const rows = mounts.storage(tx, mount);
+      const rows = mounts.walked(tx, mount);
       const kept = entry && new EntryStorage(rows, trash.contents(tx, entry), reach);
       const scope = { storage: kept ?? rows, mount: mount.info, nowMs: nowMs(), mountWith: mounts.finder(tx) };
       const result = await use(scope);

@@ -5,7 +5,6 @@
 import { hash } from "node:crypto";
 import {
   type AgeSurvey,
-  type AuthoredVersion,
   type Exposure,
   type ExposureHooks,
   flatMapPaced,
@@ -65,8 +64,8 @@ export interface ExposedKind {
   current(secret: Secret): Iterable<readonly SecretValue[]>;
   /** Works like `current`, for all values that an undelete or a rollback can bring back, the oldest first. */
   restorable?(secret: Secret): Iterable<readonly SecretValue[]>;
-  /** Decodes a row of the first folder, if that names the clients that have written the secret. */
-  readonly authorsIn?: (row: Uint8Array) => readonly AuthoredVersion[];
+  /** Works like the hook, but takes a folder of names. Absent unless the rows name the clients that have written them. */
+  readonly authors?: ExposureHooks["authors"];
   /** Is called only for a secret that has values. The caller pauses between the items. */
   seen(secret: Secret, read: PastRead): Iterable<Seen>;
   /** Returns the path that rotates one of the keys, if there is one. */
@@ -203,15 +202,10 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
         }
       }
     },
-    async *authors(storage, folder) {
-      const {
-        authorsIn,
-        prefix,
-        folders: [rows = ""],
-      } = kind;
-      if (authorsIn === undefined || !(folder.startsWith(prefix) || prefix.startsWith(folder))) return;
-      for await (const row of rowsBelow(storage, rows + folder.slice(prefix.length)))
-        yield { path: prefix + row.path.slice(rows.length), versions: authorsIn(row.value()) };
+    async *authors(storage, folder, selects) {
+      const { authors, prefix } = kind;
+      if (authors !== undefined && (folder.startsWith(prefix) || prefix.startsWith(folder)))
+        yield* authors(storage, folder.slice(prefix.length), selects);
     },
     marksOf({ storage, mount }, path) {
       const name = nameOf(path, mount);

@@ -1,5 +1,13 @@
 /** Finds the values of a secret that a past read has returned, or a write has sent. Values are compared one by one, whatever their keys. */
-import type { AuthoredVersion, FlowEnd, JsonNode, PastRead } from "@strongroom/logical";
+import type {
+  AuthoredPage,
+  AuthoredVersion,
+  AuthorTest,
+  FlowEnd,
+  JsonNode,
+  PastRead,
+  WalkedStorage,
+} from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import {
   CLOCK_SKEW_MS,
@@ -11,11 +19,11 @@ import {
 } from "../common/exposures.ts";
 import { readableVersion } from "./find-version.ts";
 import { innerPasswords } from "./inner-passwords.ts";
-import { decodeKeyMetadata } from "./key-metadata.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";
 import { MAX_DEPTH } from "./references/chains.ts";
 import { ROTATIONS } from "./rotation-row.ts";
 import { authorOfVersion, decodeAuthors, NO_AUTHORS, type WriteOperation } from "./version-authors.ts";
+import { type VersionList, versionLists } from "./version-lists.ts";
 
 /** A larger secret is compared as a whole, which bounds the row of its digests. */
 const VALUES_MAX = 10_000;
@@ -69,7 +77,7 @@ export const EXPOSED_VERSIONED: ExposedKind = {
   current,
   seen,
   restorable,
-  authorsIn,
+  authors: authoredBelow,
   rotatePath(storage, name, keys) {
     const key = ROTATIONS.read(storage, name)?.key;
     return key && keys.includes(key) ? `rotate/${name}` : undefined;
@@ -94,13 +102,24 @@ function* kept(secret: Secret, keys?: readonly string[]): Generator<readonly Sec
     for (const part of parts) yield wanted ? part.filter(({ key }) => wanted.has(key)) : part;
 }
 
-function authorsIn(row: Uint8Array): readonly AuthoredVersion[] {
-  const { authors, versions } = decodeKeyMetadata(row);
-  const runs = decodeAuthors(authors);
-  return versions.versions().flatMap((version) => {
-    const { actor = "", entityId = "", operation = "" } = authorOfVersion(runs, version) ?? {};
-    const written = Object.hasOwn(SENT, operation) ? SENT[operation] : undefined;
-    return written ? { version, timeMs: versions.get(version)?.createdMs ?? 0, written, actor, entityId } : [];
+async function* authoredBelow(
+  storage: WalkedStorage,
+  folder: string,
+  selects: AuthorTest,
+): AsyncGenerator<AuthoredPage> {
+  for await (const page of versionLists(storage, folder)) {
+    const secrets = page
+      .filter(({ authors }) => authors.some(selects))
+      .map((list) => ({ path: `data/${folder}${list.below}`, versions: sentVersions(list, selects) }));
+    yield { examined: page.length, secrets };
+  }
+}
+
+function sentVersions({ first, createdMs, authors }: VersionList, selects: AuthorTest): readonly AuthoredVersion[] {
+  return createdMs.flatMap((timeMs, at) => {
+    const author = authorOfVersion(authors, first + at);
+    if (author === undefined || !Object.hasOwn(SENT, author.operation) || !selects(author)) return [];
+    return { version: first + at, timeMs, written: SENT[author.operation] };
   });
 }
 

@@ -1,9 +1,11 @@
 /** The kept versions as entries of the log. They are found in the metadata, so that a plain write costs nothing more. */
 import type { ChangedKeys, ChangeLogHooks, KeptVersion, VersionSurvey } from "@strongroom/logical";
 import { isDeleted } from "./find-version.ts";
+import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows, walkSecrets } from "./kv-rows.ts";
 import { keysBetween } from "./logged-secret.ts";
 import { authorOfVersion, decodeAuthors } from "./version-authors.ts";
+import { versionLists } from "./version-lists.ts";
 
 type Versions = NonNullable<ChangeLogHooks["versions"]>;
 type Context = Parameters<Versions["dataOf"]>[0];
@@ -28,13 +30,21 @@ export const LOG_VERSIONED: ChangeLogHooks = {
 };
 
 async function survey(asked: VersionSurvey): Promise<void> {
-  await walkSecrets(asked.storage, asked.folder, (name, { versions }) => {
-    for (let number = versions.first + versions.count - 1; number >= versions.first; number--) {
-      const createdMs = versions.get(number)?.createdMs ?? 0;
-      if (createdMs < asked.beforeMs && createdMs >= asked.sinceMs()) asked.add(name, number, createdMs);
+  const { storage, folder } = asked;
+  const isAsked = (timeMs: number): boolean => timeMs < asked.beforeMs && timeMs >= asked.sinceMs();
+  for await (const page of versionLists(storage, folder)) {
+    for (const { below, first, createdMs } of page.filter((list) => list.createdMs.some(isAsked))) {
+      for (const [at, timeMs] of [...createdMs.entries()].reverse())
+        if (isAsked(timeMs)) asked.add(folder + below, first + at, timeMs);
+      const turn = storage.pacer.step(createdMs.length);
+      if (turn !== undefined) await turn;
     }
+  }
+  const addPlain = (name: string, { createdMs }: KeyMetadata): boolean => {
+    if (isAsked(createdMs)) asked.add(name, 1, createdMs);
     return true;
-  });
+  };
+  await walkSecrets(storage, folder, addPlain, ["plain/"]);
 }
 
 function describe(context: Context, name: string, current: number): KeptVersion | undefined {

@@ -41,13 +41,17 @@ export async function secretsIn(storage: Pick<LogicalStorage, "list">, folder: s
   return [...names].filter((name) => !name.endsWith("/"));
 }
 
-/** Visits each secret below a folder, in no order, until `visit` returns false. Returns true if it has visited all. */
+/**
+ * Visits each secret below a folder, in no order, until `visit` returns false. Returns true if it has visited all. The section
+ * `plain/` alone has the secrets without metadata.
+ */
 export async function walkSecrets(
   storage: AgeSurvey["storage"],
   folder: string,
   visit: (name: string, metadata: KeyMetadata) => boolean,
+  sections: readonly ("metadata/" | "plain/")[] = ["metadata/", "plain/"],
 ): Promise<boolean> {
-  for (const section of ["metadata/", "plain/"]) {
+  for (const section of sections) {
     for (let page = await storage.walk(section + folder, { limit: ROWS_PER_PAGE }); page.length > 0; ) {
       for (const row of page) {
         const name = row.path.slice(section.length);

@@ -96,7 +96,7 @@ async function newestVersions(
   const found = new Map<number, FoundVersion[]>();
   const hooks = mount.backend.changeLog?.versions;
   if (hooks === undefined) return found;
-  const storage = reader.scope.services.mounts.storage(reader.scope.tx, mount);
+  const storage = reader.scope.services.mounts.walked(reader.scope.tx, mount);
   let sinceMs = 0;
   let last: { readonly name: string; readonly isShown: boolean } | undefined;
   const add = (name: string, version: number, createdMs: number): void => {

@@ -6,7 +6,7 @@ import { isNamed } from "@strongroom/audit";
 import { inNamespace, isBehindSeal, isOpen, type Namespace } from "@strongroom/core/common";
 import { SecretHistory } from "@strongroom/core/history";
 import type { Mount } from "@strongroom/core/mounts";
-import type { AuthoredVersion, ExposureHooks } from "@strongroom/logical";
+import type { AuthorTest, WalkedStorage } from "@strongroom/logical";
 import type { Client } from "../access/client.ts";
 import type { Review } from "../access/review.ts";
 import type { History } from "./history.ts";
@@ -23,7 +23,8 @@ interface Question {
   readonly folder?: string;
 }
 
-const EXAMINED_MAX = 200_000;
+/** About as many as a worker keeps between two walks. */
+const EXAMINED_MAX = 400_000;
 
 /** Returns the reads and writes of a client, and adds to the report's gaps. */
 export async function knowledgeOf(run: Offboarding, question: Question): Promise<readonly ReadAt[]> {
@@ -66,7 +67,7 @@ class Authors {
       const table = mounts.all(tx, "read").of(namespace.id);
       for (const mount of isOpen(namespace) ? [...table.uuids].flatMap((uuid) => table.byUuid.get(uuid) ?? []) : []) {
         await pacer.step();
-        const storage = inNamespace(tx, namespace, () => mounts.storage(tx, mount));
+        const storage = inNamespace(tx, namespace, () => mounts.walked(tx, mount));
         await this.#add({ namespace, history, mount }, storage);
       }
       for await (const place of trashedPlaces.list(tx, [namespace], ({ exposures }) => exposures !== undefined))
@@ -77,35 +78,38 @@ class Authors {
 
   async #add(
     { namespace, mount, history }: { namespace: Namespace; mount: Mount; history: SecretHistory },
-    storage: Parameters<ExposureHooks["authors"]>[0],
+    storage: WalkedStorage,
   ): Promise<void> {
-    const { folder = "" } = this.#question;
+    const { folder = "", since } = this.#question;
     const prefix = namespace.path.slice(this.#within.path.length);
     const start = prefix + mount.entry.path;
     if (!(folder.startsWith(start) || start.startsWith(folder)) || this.#examined > EXAMINED_MAX) return;
-    for await (const { path, versions } of mount.backend.exposures?.authors(storage, folder.slice(start.length)) ??
-      []) {
-      if (++this.#examined > EXAMINED_MAX) return;
-      await this.#review.pacer.step(versions.length);
-      const own = versions.filter((version) => this.#isOwn(version, namespace));
-      const stays = own.length === 0 ? [] : await history.pathsOf(mount.entry.path + path);
-      for (const { timeMs, version, written } of own) {
-        // The write goes the way of a recorded one, from the path of its time.
-        const then = stays.findLast(({ isCopy, untilMs }) => !isCopy && untilMs >= timeMs);
-        this.#writes.push({
-          path: prefix + (then?.path ?? mount.entry.path + path),
-          timeMs,
-          version,
-          isWebhook: false,
-          written,
-        });
+    const sinceMs = since === "" ? -Infinity : Date.parse(since);
+    const pages = mount.backend.exposures?.authors(storage, folder.slice(start.length), this.#testIn(namespace));
+    for await (const { examined, secrets } of pages ?? []) {
+      for (const { path, versions } of secrets) {
+        await this.#review.pacer.step(versions.length);
+        const own = versions.filter(({ timeMs }) => timeMs >= sinceMs);
+        const stays = own.length === 0 ? [] : await history.pathsOf(mount.entry.path + path);
+        for (const version of own) {
+          // The write goes the way of a recorded one, from the path of its time.
+          const then = stays.findLast(({ isCopy, untilMs }) => !isCopy && untilMs >= version.timeMs);
+          this.#writes.push({ ...version, path: prefix + (then?.path ?? mount.entry.path + path), isWebhook: false });
+        }
       }
+      this.#examined += examined;
+      if (this.#examined > EXAMINED_MAX) return;
     }
   }
 
-  #isOwn({ actor, entityId, timeMs }: AuthoredVersion, { id: namespaceId }: Namespace): boolean {
-    const { client, since } = this.#question;
-    const author = { tokens: [], entityIds: [entityId], roles: [], displayNames: [actor], roleName: "", namespaceId };
-    return (since === "" || timeMs >= Date.parse(since)) && isNamed(client.names, author);
+  #testIn({ id: namespaceId }: Namespace): AuthorTest {
+    const { names } = this.#question.client;
+    // Many secrets share an author, and the client may have the names of a whole group.
+    const known = new WeakMap<object, boolean>();
+    return (author) =>
+      known.getOrInsertComputed(author, () => {
+        const own = { entityIds: [author.entityId], displayNames: [author.actor] };
+        return isNamed(names, { ...own, tokens: [], roles: [], roleName: "", namespaceId });
+      });
   }
 }
