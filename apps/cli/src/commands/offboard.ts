@@ -52,6 +52,8 @@ Exit codes: 0 for "Ended", 3 for "Not ended" or if audit records are missing, 1 
       adopt_secret_ids: flags["adopt-secret-ids"] || undefined,
       adopt_unowned_secret_ids: flags["adopt-unowned-secret-ids"] || undefined,
     };
+    if (secretIds.destroy_secret_ids && secretIds.adopt_secret_ids)
+      throw new LocalError("-destroy-secret-ids and -adopt-secret-ids exclude each other.");
     const path = `sys/offboard/${name}`;
     const query = since === "" ? {} : { since };
     const plan = () => api.call({ method: "GET", path, query });
