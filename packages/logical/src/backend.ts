@@ -199,8 +199,8 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly requestHeaders?: readonly string[];
   /** Absent if the path cannot be read from a loaded snapshot. */
   readonly snapshots?: SnapshotSupport<S>;
-  /** A write may be one of a batch (`sys/batch-write`): it changes only rows, and needs no result of a `prepare`. */
-  readonly batchable?: true;
+  /** A write may be one of a batch (`sys/batch-write`): it changes only rows, and needs no result of a `prepare`. With "delete", only a deletion may. */
+  readonly batchable?: true | "delete";
   /** Root-protected: requires the sudo capability besides the operation's own. */
   readonly sudo?: true;
   /**

@@ -4,7 +4,7 @@ import type { CoreServices, SystemBackend, SystemPath } from "@strongroom/core/e
 import { IDENTITY_MOUNT, SYSTEM_MOUNT, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import { defineBackend, type MissingOperations } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { changePath } from "./approvals/change-path.ts";
+import { changePath, changePlanPath } from "./approvals/change-path.ts";
 import { approvalPaths } from "./approvals/paths.ts";
 import { auditDevicePath, auditPath } from "./audit/audit.ts";
 import { auditHashPath } from "./audit/audit-hash.ts";
@@ -21,6 +21,7 @@ import { holdTaskPaths } from "./backup/hold-tasks.ts";
 import { raftHoldPath } from "./backup/raft-hold.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
+import { batchDeletePath } from "./batch/batch-delete.ts";
 import { batchReadPath } from "./batch/batch-read.ts";
 import { batchRecoverPath } from "./batch/batch-recover.ts";
 import { batchWritePath } from "./batch/batch-write.ts";
@@ -317,10 +318,12 @@ const NAMESPACE_PATHS = [
 /** Endpoints that know all paths, these included. */
 const PATHS_ABOUT_PATHS = [
   approvalPaths,
+  batchDeletePath,
   batchRecoverPath,
   batchWritePath,
   capabilitiesPaths,
   changePath,
+  changePlanPath,
   changesPath,
   revertPath,
   keySearchPath,

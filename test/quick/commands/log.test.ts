@@ -196,6 +196,26 @@ describe("kv log", () => {
   });
 });
 
+describe("a plan", () => {
+  it.each([
+    "kv promote -yes -key=URL secret/shop/dev/db secret/shop/prod/web",
+    "kv delete -recursive secret/shop/dev/",
+    "kv share secret/shop/dev/ bob viewer",
+    "kv unshare secret/shop/ pia",
+    "kv protect secret/shop/dev/ bob",
+    "kv unprotect secret/shop/prod/",
+  ])("fails if its token may not run %s", async (line) => {
+    const { site, run } = await open();
+    await run("kv patch secret/shop/dev/db URL=new");
+    await site.policy("looks", { "*": "read list" });
+    await site.person("lou", ["looks"]);
+    const refused = await run(`${line} -plan`, "lou");
+    expect(refused.err).toMatch(/would be refused|Not all of this is possible/);
+    expect([refused.code, (await run(line, "lou")).code]).not.toContain(0);
+    expect((await run(`${line} -plan`)).code).toBe(0);
+  });
+});
+
 describe("kv revert", () => {
   it("undoes a change in all of its secrets as one change, which can be reverted too", async () => {
     const { site, run, lines, lastId, writeBoth } = await open();
@@ -227,6 +247,22 @@ describe("kv revert", () => {
       expect(await run(line)).toMatchObject({ code: 2, err: expect.stringContaining(reason) });
     expect(await run(`kv revert ${id}`, "ann")).toMatchObject({ code: 2, err: expect.stringContaining(reason) });
     expect(await site.get("shop/dev/db")).toEqual({ URL: "bad" });
+  });
+
+  it("makes the checks of its run in its plan, and writes nothing", async () => {
+    const { site, run, lastId, writeBoth } = await open();
+    await writeBoth({ URL: "bad" });
+    await site.policy("auditor", { "secret/metadata/*": "read list", "secret/data/*": "read" });
+    await site.person("aud", ["auditor"]);
+    const id = await lastId("shop/");
+    for (const line of [`kv revert -plan ${id}`, `kv revert ${id}`])
+      expect(await run(line, "aud")).toMatchObject({ code: 2, err: expect.stringContaining("permission denied") });
+    expect(await run(`kv revert -plan ${id}`, "ann")).toMatchObject({ code: 0, err: "" });
+    expect([await lastId("shop/"), await site.get("shop/dev/db")]).toEqual([id, { URL: "bad" }]);
+    await run("kv patch secret/shop/prod/db URL=new");
+    const err = expect.stringContaining("needs approval");
+    expect(await run("kv revert -plan secret/shop/prod/db@2", "ann")).toMatchObject({ code: 0, err });
+    expect(bodyOf(await site.callAs("bob", "read", "sys/approvals"))).toMatchObject({ requests: [] });
   });
 
   it("takes a version for its whole change, and never for a part of one", async () => {

@@ -309,6 +309,16 @@ describe("kv delete -recursive", () => {
     expect((await site.run({ line: "kv put secret/shop/prod/db n=2", token })).err).toContain("Approval is required");
   });
 
+  it("sends a hundred secrets in a request", async () => {
+    const site = await open();
+    const writes = Array.from({ length: 201 }, (_, i) => [`secret/data/many/${i}`, { data: { i } }]);
+    await site.write("sys/batch-write", { writes: Object.fromEntries(writes) });
+    expect((await site.run("kv delete -recursive secret/many/")).out).toContain("Deleted 201 secrets");
+    const { out } = await site.run("audit search -path=sys/batch-delete -format=json");
+    expect((JSON.parse(out) as { requests: unknown[] }).requests).toHaveLength(3);
+    expect((await site.run("trash restore secret/many/")).out.match(/^Restored/gm)).toHaveLength(201);
+  });
+
   it("keeps the shares if a secret stays, and needs -yes if the deletion is final", async () => {
     const { site, token } = await shop();
     const line = "kv delete -recursive secret/shop/";

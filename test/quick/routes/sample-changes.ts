@@ -192,6 +192,10 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
     await table.send("update", "reverted/data/a", { data: { a: "b" } });
     return { change: "reverted/a@1" };
   },
+  "sys/change-plan": async (table) => {
+    await table.send("update", "sys/mounts/rehearsed", { type: "kv-v2" });
+    return { secrets: [{ path: "rehearsed/data/a", version: 0, set: { a: "b" } }] };
+  },
   "sys/move-plan": async (table) => {
     await table.send("update", "sys/mounts/planned", { type: "kv-v2" });
     await table.send("update", "planned/data/a", { data: { a: "b" } });

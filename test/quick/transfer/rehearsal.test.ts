@@ -165,6 +165,9 @@ describe("the rehearsal of a move", () => {
     await to.write("kv/app", { key: "here" }, { token: oldId("worker") });
     await expect(to.write("sys/move/cut-over")).rejects.toThrow("first at kv/");
     await imported();
+    await to.write("sys/batch-write", { writes: { "kv/app": { key: "batch" } } }, { token: oldId("worker") });
+    await expect(to.write("sys/move/cut-over")).rejects.toThrow("first at kv/");
+    await imported();
     const [left, stayed] = [await appLogin(), await appLogin()];
     await to.write("auth/token/revoke-self", {}, { token: left.token });
     await to.write("sys/move/cut-over");

@@ -235,7 +235,7 @@ const BATCH_AND_STREAM_MUTANTS = [
     [
       "batch-writes-any-path",
       "a batch writes to paths that do more than change rows",
-      "  if (target.match?.route.batchable !== true) throw notBatchable();\n",
+      "  if (batchable !== true && batchable !== admitted.asked.operation) throw notBatchable();\n",
     ],
     [
       "batch-writes-without-policy",

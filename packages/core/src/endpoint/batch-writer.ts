@@ -32,6 +32,10 @@ export interface WriteBatch {
   gate(): Promise<Gate | undefined>;
   /** Makes the writes in the request's transaction. `passed` is the gate whose approvals they have. */
   write(passed?: Gate): Promise<CoreResult[]>;
+  /** Works like `write` for a plan, whose caller discards the transaction's writes. It audits none, and counts none against a rate. */
+  rehearse(): Promise<void>;
+  /** Works like `gate`, for a plan. */
+  plannedGate(): Promise<Gate | undefined>;
   /**
    * Audits the writes as held, with the response that `store` returns. It gets the batch's own request, with
    * its headers. Throws `PermissionDeniedError` if the client cannot wait.

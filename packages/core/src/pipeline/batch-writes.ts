@@ -1,5 +1,5 @@
 /** The writes of a batch. Each passes the stages of a request of its own, and all share one transaction. */
-import { callOf, LogicalError, refused } from "@strongroom/logical";
+import { callOf, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { type Gate, includesGate, joinedGate } from "@strongroom/policy";
 import { equalBytes } from "@strongroom/runtime";
 import { AuditTrail } from "../audit/audit-trail.ts";
@@ -8,18 +8,20 @@ import type { ApprovedAuthor, BatchWrite, WriteBatch } from "../endpoint/batch-w
 import { approvalRequired, PermissionDeniedError } from "../request/errors.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
-import { admit, noHandler } from "./admit.ts";
+import { type Admitted, admit, noHandler } from "./admit.ts";
 import { noteEmergency } from "./emergency.ts";
 import { requireMayWait } from "./gate.ts";
 import { callHandler } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { authorize, type Permit } from "./permit.ts";
 import { checkRate } from "./rate-limit.ts";
+import { watchRehearsal } from "./rehearsal-write.ts";
 import { RequestBody } from "./request-body.ts";
 import type { Attempt, RequestState } from "./request-state.ts";
 import { type Resolved, resolve } from "./resolve.ts";
 import { enterRoute, routeTo } from "./route.ts";
 import { servedPlace } from "./served-place.ts";
+import { watchDeletion } from "./trash-deletion.ts";
 
 /** A write that its policies allow, perhaps only with approval. */
 interface Authorized {
@@ -36,6 +38,7 @@ export class BatchOfWrites implements WriteBatch {
   readonly #author: ApprovedAuthor | undefined;
   /** The token in each namespace. No write of a batch changes it, but after the first one its caches would be bypassed. */
   readonly #bearers = new Map<RequestState["namespace"], Attempt["bearer"]>();
+  #isPlan = false;
 
   constructor(batch: Attempt, writes: readonly BatchWrite[], author: ApprovedAuthor | undefined) {
     this.#batch = batch;
@@ -48,17 +51,22 @@ export class BatchOfWrites implements WriteBatch {
   }
 
   async write(passed?: Gate): Promise<CoreResult[]> {
-    const { services, state, tx, nowMs } = this.#batch;
-    const announce = services.mounts.recordings.gather(tx, nowMs);
-    const change = services.changes.gather(tx);
-    const results = await this.#each((authorized) => {
-      change.next(authorized.attempt.state.write?.summary);
-      return write(authorized, passed);
-    });
-    announce();
-    change.finish();
-    for (const { trail } of state.parts ?? []) await trail.written();
+    const results = await this.#asOneChange((authorized) => write(authorized, passed));
+    for (const { trail } of this.#batch.state.parts ?? []) await trail.written();
     return results;
+  }
+
+  async rehearse(): Promise<void> {
+    await this.#planning(() =>
+      this.#asOneChange(({ attempt, resolved, permit }) => {
+        if (permit.kind === "gated") throw approvalRequired(permit.gate);
+        return runHandler(attempt, admitBatchable({ attempt, resolved, permit }));
+      }),
+    );
+  }
+
+  plannedGate(): Promise<Gate | undefined> {
+    return this.#planning(() => this.gate());
   }
 
   async hold<T extends { readonly result: CoreResult }>(
@@ -76,6 +84,31 @@ export class BatchOfWrites implements WriteBatch {
     }
     for (const { trail } of state.parts ?? []) await trail.written();
     return held;
+  }
+
+  /** The request keeps no parts afterwards, so the audit trail has no write that was only planned. */
+  async #planning<T>(work: () => Promise<T>): Promise<T> {
+    this.#isPlan = true;
+    try {
+      return await work();
+    } finally {
+      this.#isPlan = false;
+      this.#batch.state.parts = undefined;
+    }
+  }
+
+  /** Works like `#each`, and makes the writes one change for watchers and for the log. */
+  async #asOneChange<T>(step: (authorized: Authorized) => Promise<T>): Promise<T[]> {
+    const { services, tx, nowMs } = this.#batch;
+    const announce = services.mounts.recordings.gather(tx, nowMs);
+    const change = services.changes.gather(tx);
+    const results = await this.#each((authorized) => {
+      change.next(authorized.attempt.state.write?.summary);
+      return step(authorized);
+    });
+    announce();
+    change.finish();
+    return results;
   }
 
   /** Authorizes the writes in their order, and runs `step` after each. */
@@ -111,7 +144,7 @@ export class BatchOfWrites implements WriteBatch {
     if (part === undefined) {
       part = { ...whole, ...route, body: RequestBody.of(body), trail: new AuditTrail(services, route.request) };
       whole.parts.push(part);
-      checkRate(services, part);
+      if (!this.#isPlan) checkRate(services, part);
     } else if (part.write !== undefined && !equalBytes(part.write.body.bytes(), body.bytes())) {
       part.trail.startAgain("the secret has changed, so the write starts again");
     }
@@ -164,16 +197,32 @@ async function write({ attempt, resolved, permit }: Authorized, passed: Gate | u
   if (permit.kind === "permitted" && permit.emergency) noteEmergency(state, permit.emergency);
   state.trail.setHeld(false);
   state.trail.request(services.auditTable.settings(tx));
-  const admitted = admit(attempt, resolved, permit);
-  if (admitted === undefined) throw noHandler(state.request.path);
-  const { target, asked } = admitted;
-  if (target.match?.route.batchable !== true) throw notBatchable();
-  const response = await callHandler(attempt, admitted, callOf(target.match, asked));
-  if (response.kind === "not-found") throw refused("there is no such secret");
-  tx.requireRoom();
-  const result = engineResult(response, target.mount.type);
+  const admitted = admitBatchable({ attempt, resolved, permit });
+  const result = engineResult(await runHandler(attempt, admitted), admitted.target.mount.type);
   state.end = { result };
   return result;
+}
+
+function admitBatchable({ attempt, resolved, permit }: Authorized): Admitted {
+  const admitted = admit(attempt, resolved, permit);
+  if (admitted === undefined) throw noHandler(attempt.state.request.path);
+  const batchable = admitted.target.match?.route.batchable;
+  if (batchable !== true && batchable !== admitted.asked.operation) throw notBatchable();
+  return admitted;
+}
+
+async function runHandler(
+  attempt: Attempt,
+  admitted: Admitted,
+): Promise<Exclude<LogicalResponse, { kind: "not-found" }>> {
+  const deletion = watchDeletion(attempt, admitted);
+  const call = callOf(admitted.target.match, admitted.asked);
+  const response = await callHandler(attempt, deletion?.admitted ?? admitted, call);
+  if (response.kind === "not-found") throw refused("there is no such secret");
+  deletion?.finish(response);
+  if (attempt.tx.dirty) watchRehearsal(attempt, admitted);
+  attempt.tx.requireRoom();
+  return response;
 }
 
 function notBatchable(): LogicalError {

@@ -48,7 +48,7 @@ export interface RequestState extends RoutedRequest {
   /** The last rate limit that has counted the request. */
   charged?: { readonly limitName: string; refusal?: Error };
   /** The writes of a batch that any run has reached. */
-  parts?: RequestState[];
+  parts?: RequestState[] | undefined;
   /** Such a write as the last run has made it. */
   write?: BatchWrite;
   /** How the last run of such a write has ended. */

@@ -76,6 +76,7 @@ function add(
     requestId: state.request.id,
     deletedMs,
     index: tx.appliedIndex,
+    part: state.write && state.parts?.indexOf(state),
     lastMove: target.backend.planMove && lastMove(services.identities.rows, tx),
     untilMs: deletedMs + services.trash.retentionSeconds(tx) * 1000,
   };

@@ -31,6 +31,8 @@ export interface TrashEntry {
   readonly deletedMs: number;
   /** The applied index that the deletion has read. It orders the entries of one millisecond. */
   readonly index: number;
+  /** The position of the deletion in its batch, from 0. */
+  readonly part?: number | undefined;
   /** For an object of an engine with secrets: the last move before the deletion. */
   readonly lastMove?: LastMove | undefined;
   /** The time of the purge, or 0 if a client has asked for that. */
@@ -81,8 +83,13 @@ export function valueOfContents(contents: Contents): object {
   return JSON.parse(fromUtf8(contents.get(VALUE)?.value ?? utf8("{}"))) as object;
 }
 
-type Ordered = Pick<TrashEntry, "index" | "deletedMs" | "id">;
+type Ordered = Pick<TrashEntry, "index" | "deletedMs" | "part" | "id">;
 
 export function newestFirst(a: Ordered, b: Ordered): number {
-  return b.index - a.index || b.deletedMs - a.deletedMs || Number(a.id > b.id) - Number(a.id < b.id);
+  return (
+    b.index - a.index ||
+    b.deletedMs - a.deletedMs ||
+    (b.part ?? 0) - (a.part ?? 0) ||
+    Number(a.id > b.id) - Number(a.id < b.id)
+  );
 }

@@ -83,6 +83,7 @@ export const pathMetadata: PathDefinition = definePath({
     },
   },
   snapshots: {},
+  batchable: "delete",
   withoutValues: { operations: ["read", "list"] },
   trash: TRASHED_VERSIONED,
   rewrite: "given",

@@ -1,9 +1,10 @@
 /** `sys/change`: sets and removes keys of many secrets, whole or not at all, and undoes no other client's write (ADR 114). */
 import { isWithin, type Namespace } from "@strongroom/core/common";
 import { defineSystemPath, type SystemBackend, type SystemPath, targetOf } from "@strongroom/core/endpoint";
-import { LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { type FieldSchemas, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
+import { planned } from "../batch/batch-plan.ts";
 import { MAX_WRITES, requireBatchClient } from "../batch/batch-write.ts";
 import { editsOf } from "./change-body.ts";
 import { conflictsOf, type PlannedSecret, planChange, seenOf } from "./change-plan.ts";
@@ -13,6 +14,31 @@ import { type Applier, applyPlan, prepareChange } from "./held-change.ts";
 import { HeldRequests } from "./held-requests.ts";
 import { predatesRestore, RESTORED } from "./obstacle.ts";
 import type { SecretsSubject, SentKeys } from "./request-rows.ts";
+
+const FIELDS = {
+  secrets: {
+    type: "json",
+    secret: true,
+    size: "body",
+    description:
+      `A list of up to ${MAX_WRITES} secrets. Each has its path, such as secret/data/app, and the version and the ` +
+      "created_time that you have read, or version 0 if there was no secret. set maps keys to their new values, and " +
+      "remove lists keys. In place of both, revert_to names the version whose values come back, or 0 to delete the secret.",
+  },
+  sources: {
+    type: "json",
+    secret: false,
+    size: "body",
+    description:
+      "For a promotion: maps the path of a secret to the path and the version from which its new values come, or " +
+      "version 0 in an engine without versions. Marks and searches then follow these values. The change is refused once that version is gone.",
+  },
+  apply_on_approval: {
+    type: "bool",
+    description: "If a gate holds the change, answer with 200 and a wrapping token in place of the error request_held.",
+    default: false,
+  },
+} as const satisfies FieldSchemas;
 
 export function changePath(
   services: Applier["services"] & HoldServices,
@@ -26,31 +52,7 @@ export function changePath(
     batch: "writes",
     appliesOnApproval: true,
     omitsAuditedBody: true,
-    fields: {
-      secrets: {
-        type: "json",
-        secret: true,
-        size: "body",
-        description:
-          `A list of up to ${MAX_WRITES} secrets. Each has its path, such as secret/data/app, and the version and the ` +
-          "created_time that you have read, or version 0 if there was no secret. set maps keys to their new values, and " +
-          "remove lists keys. In place of both, revert_to names the version whose values come back, or 0 to delete the secret.",
-      },
-      sources: {
-        type: "json",
-        secret: false,
-        size: "body",
-        description:
-          "For a promotion: maps the path of a secret to the path and the version from which its new values come, or " +
-          "version 0 in an engine without versions. Marks and searches then follow these values. The change is refused once that version is gone.",
-      },
-      apply_on_approval: {
-        type: "bool",
-        description:
-          "If a gate holds the change, answer with 200 and a wrapping token in place of the error request_held.",
-        default: false,
-      },
-    },
+    fields: FIELDS,
     operations: {
       update: {
         summary: "Change keys of many secrets, all or nothing.",
@@ -97,6 +99,43 @@ export function changePath(
   });
 }
 
+/** It has a path of its own, because a server without it would ignore a field of `sys/change`, and write. */
+export function changePlanPath(services: Applier["services"], systems: () => readonly SystemBackend[]): SystemPath {
+  return defineSystemPath({
+    pattern: "change-plan",
+    effect: "none",
+    access: "authenticated",
+    follows: "token",
+    batch: "writes",
+    omitsAuditedBody: true,
+    fields: FIELDS,
+    operations: {
+      update: {
+        summary: "Make the checks of a change, and write nothing.",
+        handler: (context, fields) => {
+          requireBatchClient(context);
+          const { transaction: tx, nowMs, bearer, request, namespace: home } = context;
+          const scope = { services, tx, nowMs, bearer, systems: systems(), request, home };
+          const edits = editsOf(fields.get("secrets"), fields.get("sources"));
+          return planned(context, async () => {
+            const plan = await planChange(scope, edits);
+            const batch = context.batchOf(plan.map(({ write }) => write));
+            const gate = await batch.plannedGate();
+            requireNoConflict(plan);
+            if (gate === undefined) await batch.rehearse();
+            else requireHoldable({ context }, plan);
+            return { needs_approval: gate !== undefined };
+          });
+        },
+      },
+    },
+    synopsis: "The plan of a change of many secrets.",
+    description:
+      'It needs no rule of its own, and takes the fields of sys/change. "refusal" has the error that the change would get now. ' +
+      'If that is empty, "needs_approval" says whether a gate would hold it.',
+  });
+}
+
 /** The pipeline ends the request, in the same transaction. */
 async function runApproved(applier: Applier, id: string): Promise<LogicalResponse> {
   const { services, context } = applier;
@@ -119,7 +158,7 @@ function requireNoConflict(plan: readonly PlannedSecret[]): void {
   throw new LogicalError("check_and_set_mismatch", `nothing was changed, because ${conflicts}`, options);
 }
 
-function requireHoldable({ context }: Applier, plan: readonly PlannedSecret[]): void {
+function requireHoldable({ context }: Pick<Applier, "context">, plan: readonly PlannedSecret[]): void {
   // A member of the previous release could neither show nor apply it.
   if (
     plan.some(({ edit }) => edit.revertTo !== undefined) &&

@@ -1,9 +1,8 @@
 /** `sys/batch-recover`: recovers many KV secrets of the loaded snapshot in one transaction. Each is checked like a request of its own. */
 
 import { type BatchWrite, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { DEFAULT_JSON_LIMITS, invalid, type JsonNode, parseJson } from "@strongroom/logical";
-import { present, utf8 } from "@strongroom/runtime";
-import { checkWritePath, MAX_WRITES, requireBatchClient, resultOf } from "./batch-write.ts";
+import { invalid, type JsonNode } from "@strongroom/logical";
+import { checkWritePath, emptyBody, MAX_WRITES, requireBatchClient, resultOf } from "./batch-write.ts";
 
 const MODES = ["plan", "missing", "changed"];
 
@@ -55,7 +54,7 @@ function recoveriesOf(given: JsonNode | undefined, snapshot: string): readonly B
   const members = given?.isObject() === true ? given.members() : [];
   if (members.length === 0 || members.length > MAX_WRITES)
     throw invalid(`paths must be an object with 1 to ${MAX_WRITES} entries`);
-  const body = present(parseJson(utf8("{}"), DEFAULT_JSON_LIMITS).object(), "a body is an object");
+  const body = emptyBody();
   return members.map(({ key: path, value }, index) => {
     const source = value.asString();
     if (source === undefined) throw invalid(`the path in the snapshot must be a string (write ${index + 1})`);

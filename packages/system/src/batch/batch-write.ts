@@ -8,7 +8,18 @@ import {
   type SystemPath,
 } from "@strongroom/core/endpoint";
 import type { CoreResult } from "@strongroom/core/request";
-import { checkBodyPath, invalid, type JsonNode, type JsonValue, LogicalError, RawJson } from "@strongroom/logical";
+import {
+  checkBodyPath,
+  DEFAULT_JSON_LIMITS,
+  invalid,
+  type JsonNode,
+  type JsonObject,
+  type JsonValue,
+  LogicalError,
+  parseJson,
+  RawJson,
+} from "@strongroom/logical";
+import { present, utf8 } from "@strongroom/runtime";
 import { type CopyServices, plannedCopy } from "./batch-copies.ts";
 
 /** A write changes up to eight rows, and a command 4,096. */
@@ -83,6 +94,10 @@ export function checkWritePath(path: string, index: number): void {
     if (!(error instanceof LogicalError)) throw error;
     throw new LogicalError(error.code, `${error.message} (write ${index + 1})`);
   }
+}
+
+export function emptyBody(): JsonObject {
+  return present(parseJson(utf8("{}"), DEFAULT_JSON_LIMITS).object(), "a body is an object");
 }
 
 function writesOf(given: JsonNode | undefined): readonly BatchWrite[] {

@@ -32,6 +32,7 @@ export function revertPath(services: SecretScope["services"], systems: () => rea
         description: "The `time` of the change that you have seen. The revert is refused if the ID now names another.",
         default: "",
       },
+      plan: { type: "bool", description: "Change nothing, and answer as sys/change-plan does.", default: false },
     },
     operations: {
       read: {
@@ -51,9 +52,10 @@ export function revertPath(services: SecretScope["services"], systems: () => rea
           const change = await revertible(reader, fields.get("change"));
           if (![formatTimestamp(change.timeMs), ""].includes(fields.get("time")))
             throw refused("this ID now names another change: look at the log again", "object_changed");
+          const path = fields.get("plan") ? "sys/change-plan" : "sys/change";
           const body = utf8(JSON.stringify({ secrets: change.secrets.map(editOf), apply_on_approval: true }));
           const { approved: _approved, ...request } = context.request;
-          context.forwarded = { ...request, id: `${request.id}.1`, path: "sys/change", query: new Map(), body };
+          context.forwarded = { ...request, id: `${request.id}.1`, path, query: new Map(), body };
           services.dependencies.barrier.answeredList(context.transaction);
           return { kind: "empty" };
         },

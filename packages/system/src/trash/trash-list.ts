@@ -78,7 +78,7 @@ export function trashListPaths(services: Services, systems: () => readonly Syste
                 entryBody(services, tx, each),
               ]),
               since: formatTimestamp(sinceMs),
-              next: last === undefined ? "" : `${last.index}-${last.deletedMs}-${last.id}`,
+              next: last === undefined ? "" : `${last.index}-${last.deletedMs}-${last.part ?? 0}-${last.id}`,
             };
             return { kind: "data", data };
           },
@@ -156,7 +156,8 @@ function startOf(since: string, nowMs: number): number {
 /** Throws `LogicalError`. */
 function pageTest(after: string): (entry: TrashEntry) => boolean {
   if (after === "") return () => true;
-  const [, index, deletedMs, id] = /^(\d+)-(\d+)-(\w+)$/.exec(after) ?? [];
+  const [, index, deletedMs, part, id] = /^(\d+)-(\d+)-(\d+)-(\w+)$/.exec(after) ?? [];
   if (id === undefined) throw invalidField("after is not the member next of a page");
-  return (entry) => newestFirst({ index: Number(index), deletedMs: Number(deletedMs), id }, entry) < 0;
+  return (entry) =>
+    newestFirst({ index: Number(index), deletedMs: Number(deletedMs), part: Number(part), id }, entry) < 0;
 }

@@ -1,5 +1,5 @@
 /** Has the server give an application a credential for a folder: a token, or a role of an auth method. */
-import { type Api, hasCapability, list, orDenied, SharingError, write } from "../api.ts";
+import { type Api, hasCapability, list, orDenied, requireRights, SharingError, write } from "../api.ts";
 import { type Folder, listPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
 import { loginMounts } from "./recipients.ts";
@@ -78,11 +78,15 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
     `Add ${described({ folder: folder.path, role, to: { kind: "application", id: "", name } })}`,
     method === "token" ? `Create the token ${tokenName(name)}` : `Give ${name} a role in auth/${mount}/`,
   ];
-  if (wish.plans) return { steps, notes, credential: {}, command: "", ttlSeconds };
+  const path = `sys/shares/${folder.path}${role}:application:${name}`;
+  if (wish.plans) {
+    await requireRights(api, [{ path, capability: "write" }]);
+    return { steps, notes, credential: {}, command: "", ttlSeconds };
+  }
   if (enables) await write(api, `sys/auth/${mount}`, { type: METHODS[method].type });
   notes.push(...(await subfolderNotes(api, folder)));
   const body = { credential: method, ...(method !== "token" && { auth_path: mount }), subject, ttl: ttlSeconds ?? 0 };
-  const reply = await write<Issued>(api, `sys/shares/${folder.path}${role}:application:${name}`, body);
+  const reply = await write<Issued>(api, path, body);
   const { role: login = name, role_id, secret_id, ttl = 0 } = reply.data ?? {};
   const credential = {
     ...(reply.auth && { token: reply.auth.client_token }),

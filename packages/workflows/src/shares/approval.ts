@@ -76,7 +76,7 @@ export async function requireApproval(api: Api, wish: ProtectionWish): Promise<O
   ];
   if (protections === undefined) return await nameOneByOne(api, wish, steps, notes);
   const names = given.length > 0 ? given.map(({ key }) => key) : undefined;
-  if (!wish.plans) await sendProtection(api, folder, { approvers: names, approvals: wish.approvals, direct });
+  await sendProtection(api, folder, { approvers: names, approvals: wish.approvals, direct }, wish);
   return { steps: [...steps.map(({ text }) => text), ...texts], notes };
 }
 
@@ -87,7 +87,7 @@ export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
   const notes = await folderNotes(api, wish.folder, ending);
   const steps = ending.map((each) => removal(api, each));
   if (protections === undefined) return await run(steps, wish, notes);
-  if (!wish.plans && ending.length > 0) await sendProtection(api, path);
+  if (ending.length > 0) await sendProtection(api, path, undefined, wish);
   return { steps: steps.map(({ text }) => text), notes };
 }
 

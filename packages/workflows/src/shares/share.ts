@@ -1,5 +1,5 @@
 /** The shares that the server keeps, and the steps that change them. */
-import { type Api, remove, SharingError, write } from "../api.ts";
+import { type Api, remove, requireRights, SharingError, write } from "../api.ts";
 
 export const ROLES = ["viewer", "proposer", "editor"] as const;
 
@@ -71,6 +71,8 @@ export interface Listing {
 
 export interface Step {
   readonly text: string;
+  /** Throws `SharingError` if the client may not take the step. A plan calls it in place of `run`. */
+  check?(): Promise<void>;
   /** Returns the server's warnings. */
   run(): Promise<readonly string[] | null | undefined> | Promise<void>;
 }
@@ -147,11 +149,19 @@ export function writing(
   share: Share,
   end: { readonly ttl?: number; readonly expiration?: string; readonly merge?: true } = {},
 ): Step {
-  return { text: `Add ${described(share)}`, run: async () => (await write(api, pathOf(share), end)).warnings };
+  return {
+    text: `Add ${described(share)}`,
+    check: () => requireRights(api, [{ path: pathOf(share), capability: "write" }]),
+    run: async () => (await write(api, pathOf(share), end)).warnings,
+  };
 }
 
 export function removal(api: Api, share: Share): Step {
-  return { text: `Remove ${described(share)}`, run: () => remove(api, pathOf(share)) };
+  return {
+    text: `Remove ${described(share)}`,
+    check: () => requireRights(api, [{ path: pathOf(share), capability: "delete" }]),
+    run: () => remove(api, pathOf(share)),
+  };
 }
 
 export async function run(
@@ -160,7 +170,7 @@ export async function run(
   notes: readonly string[] = [],
 ): Promise<Outcome> {
   const warnings: string[] = [];
-  for (const step of plans ? [] : steps) warnings.push(...((await step.run()) ?? []));
+  for (const step of steps) warnings.push(...((await (plans ? step.check?.() : step.run())) ?? []));
   return { steps: steps.map(({ text }) => text), notes: [...new Set([...warnings, ...notes])] };
 }
 

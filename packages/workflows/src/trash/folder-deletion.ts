@@ -2,9 +2,9 @@
  * Deletes a folder of a KV engine with the shares that open it, and finds what undoes that. Its approvers stay: they give no
  * access, and a secret may return by itself, which must not leave it unprotected.
  */
-import { type Api, list, orDenied, remove } from "../api.ts";
+import { type Api, lackingRight, list, orDenied, remove } from "../api.ts";
 import { type Folder, listPath } from "../shares/folder.ts";
-import { described, givesAccess, listShares, removal, type StoredShare } from "../shares/share.ts";
+import { described, givesAccess, listShares, pathOf, removal, type StoredShare } from "../shares/share.ts";
 import { shellWord } from "../shares/shell-word.ts";
 import { listTrash, retentionSeconds, type TrashEntry } from "./entries.ts";
 import { refusalOrThrow } from "./restore.ts";
@@ -31,6 +31,8 @@ export interface FolderDeletion {
   readonly entries: readonly TrashEntry[];
 }
 
+const BATCH_DELETIONS = 100;
+
 /** Changes nothing. Throws the server's refusal if the token may not list one of the folders. */
 export async function planFolderDeletion(api: Api, folder: Folder): Promise<FolderPlan> {
   const secrets = await secretsIn(api, folder);
@@ -48,6 +50,21 @@ export async function planFolderDeletion(api: Api, folder: Folder): Promise<Fold
   return { folder, secrets, shares: within?.filter(givesAccess), retentionSeconds: retention, notes };
 }
 
+/** Returns the first reason why `deleteFolder` would leave something, or undefined if there is none or the server cannot tell. */
+export async function obstacleOfDeletion(
+  api: Api,
+  { folder, secrets, shares = [] }: FolderPlan,
+): Promise<string | undefined> {
+  for (const names of batchesOf(secrets)) {
+    const refusal = (await sendBatch(api, folder, names, { plan: true }))?.refusal;
+    if (refusal) return refusal;
+  }
+  return await lackingRight(
+    api,
+    shares.map((share) => ({ path: pathOf(share), capability: "delete" })),
+  );
+}
+
 /** The shares end last, and only if all secrets are gone. So a deletion that has stopped halfway can be repeated. */
 export async function deleteFolder(api: Api, { folder, secrets, shares = [] }: FolderPlan): Promise<FolderDeletion> {
   const earlier = new Set((await folderEntries(api, folder).catch(orDenied))?.map(({ id }) => id));
@@ -61,8 +78,15 @@ export async function deleteFolder(api: Api, { folder, secrets, shares = [] }: F
       },
     );
   const deleted: string[] = [];
-  for (const name of secrets)
-    if (await succeeds(name, remove(api, listPath({ ...folder, path: name })))) deleted.push(name);
+  for (const names of batchesOf(secrets)) {
+    if ((await sendBatch(api, folder, names)) !== undefined) {
+      deleted.push(...names);
+      continue;
+    }
+    // Single requests delete what they may, and show each refusal.
+    for (const name of names)
+      if (await succeeds(name, remove(api, listPath({ ...folder, path: name })))) deleted.push(name);
+  }
   const ended: StoredShare[] = [];
   for (const share of failures.length === 0 ? shares : [])
     if (await succeeds(`the share with ${described(share)}`, removal(api, share).run())) ended.push(share);
@@ -75,6 +99,26 @@ export async function folderEntries(api: Api, folder: Folder, since?: string): P
   const entries = (await listTrash(api, { prefix: listPath(folder), since })) ?? [];
   // The others belong to an earlier mount at this path.
   return entries.filter((entry) => entry.restore_first === "");
+}
+
+function* batchesOf(secrets: readonly string[]): Generator<readonly string[]> {
+  for (let at = 0; at < secrets.length; at += BATCH_DELETIONS) yield secrets.slice(at, at + BATCH_DELETIONS);
+}
+
+/** Returns undefined if the server has refused the batch, or has no such endpoint. */
+async function sendBatch(
+  api: Api,
+  folder: Folder,
+  names: readonly string[],
+  options?: { readonly plan: true },
+): Promise<{ readonly refusal?: string } | undefined> {
+  const body = { paths: names.map((path) => listPath({ ...folder, path })), ...options };
+  try {
+    return (await api.send({ operation: "update", path: "sys/batch-delete", body }))?.data ?? undefined;
+  } catch (error) {
+    refusalOrThrow(error);
+    return undefined;
+  }
 }
 
 async function secretsIn(api: Api, folder: Folder): Promise<readonly string[]> {

@@ -8,6 +8,7 @@ export {
   type FolderDeletion,
   type FolderPlan,
   folderEntries,
+  obstacleOfDeletion,
   planFolderDeletion,
 } from "./folder-deletion.ts";
 export { type EntryName, purge, type Restored, type RestoreResult, restore, restoreEach } from "./restore.ts";

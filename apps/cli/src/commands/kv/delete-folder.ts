@@ -5,6 +5,7 @@ import {
   described,
   type FolderDeletion,
   type FolderPlan,
+  obstacleOfDeletion,
   planFolderDeletion,
   sharePath,
 } from "@strongroom/workflows/trash";
@@ -43,8 +44,13 @@ export async function deleteRecursively(context: Context, connection: Connection
   if (format === "table") terminal.out(planText(plan));
   else if (!options.plan) terminal.error(planText(plan));
   warn(context, plan.notes);
-  if (options.plan)
-    return print(context, format, { body: { data: planned }, table: () => "This is the plan. Nothing was changed.\n" });
+  const isChecked = options.plan || (!options.yes && terminal.ask !== undefined);
+  const obstacle = isChecked ? await obstacleOfDeletion(api, plan) : undefined;
+  if (obstacle !== undefined) terminal.error(linesOf([`Not all of this is possible now: ${obstacle}`]));
+  if (options.plan) {
+    await print(context, format, { body: { data: planned }, table: () => "This is the plan. Nothing was changed.\n" });
+    return obstacle === undefined ? EXIT.ok : EXIT.remote;
+  }
   if (!options.yes && terminal.ask === undefined && !plan.retentionSeconds)
     throw new LocalError("Nothing was changed. Without a terminal, confirm a deletion that may be final with -yes.");
   if (!options.yes) await confirm(terminal, { question: `Delete ${folder.path}?` });

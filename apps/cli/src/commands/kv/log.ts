@@ -11,6 +11,7 @@ import { FORMAT_FLAG } from "../../output/format.ts";
 import { escapedTable, print } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { explained, folderAt, linesOf } from "../common/shared-folder.ts";
+import { requireChangeable } from "./change-check.ts";
 
 const DEFAULT_LIMIT = 50;
 const HEADER = ["Change", "Time", "Author", "Secret", "Operation", "Keys", "Approved by", "Reason"];
@@ -71,7 +72,10 @@ export const kvRevert: Command = defineApiCommand({
     const reader = new ServerApi({ ...connection, approval: undefined });
     const { json } = await reader.call({ method: "GET", path: "sys/revert", query: { change: id } });
     const change = json?.data as unknown as LoggedChange;
-    if (flags.plan) return print(context, format, { body: { data: { ...change } }, table: () => tableOf([change]) });
+    if (flags.plan) {
+      await requireChangeable(reader, "sys/revert", { change: id, time: change.time, plan: true });
+      return print(context, format, { body: { data: { ...change } }, table: () => tableOf([change]) });
+    }
     if (!flags.yes && context.terminal.ask !== undefined) {
       context.terminal.error(`${tableOf([change])}\n`);
       await confirm(context.terminal, { question: "Undo this change?" });

@@ -17,6 +17,7 @@ import type { Terminal } from "../../input/terminal.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { escapedTable, print } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { requireChangeable } from "./change-check.ts";
 import { chosenByFlags, decide, requireTarget, unseenText, type Wishes } from "./promotion-choice.ts";
 import { changeOf, type Plan, readPlan, requireSameSources } from "./promotion-plan.ts";
 
@@ -82,6 +83,8 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
       return outcome.state === "held" ? EXIT.held : EXIT.ok;
     };
     requireOneChange(chosen);
+    if (flags.plan && chosen.length > 0)
+      await requireChangeable(reader, "sys/change-plan", changeBody(changeOf(plan, chosen)));
     if (flags.plan) return report({ state: "planned" }, "");
     if (chosen.length === 0)
       return report({ state: "unchanged" }, plan.offers.length > 0 ? "Nothing was changed.\n" : "");

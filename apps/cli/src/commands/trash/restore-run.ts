@@ -51,9 +51,10 @@ export class RestoreRun {
   }
 
   async showPlan(entries: readonly PlacedEntry[]): Promise<void> {
+    const paths = new Set(entries.map(({ namespace, path }) => JSON.stringify([namespace, path])));
     for (const entry of entries) {
       // What lies in a deleted mount cannot be tried before that is back.
-      const follows = entries.some((each) => each.namespace === entry.namespace && each.path === entry.restore_first);
+      const follows = paths.has(JSON.stringify([entry.namespace, entry.restore_first]));
       const { restored, error } = follows ? {} : await this.#attempt(entry, true);
       const effects = restored === undefined ? [] : effectLines(restored);
       this.#planned.set(entry.id, effects);
