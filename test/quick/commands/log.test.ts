@@ -81,6 +81,17 @@ describe("kv log", () => {
     expect(await run("kv log secret/shop/dev/", "nat")).toMatchObject({ code: 2, out: "" });
   });
 
+  it("follows secrets that have moved one by one, within a folder and from outside of it", async () => {
+    const { site, run, lines } = await open();
+    await site.write("sys/batch-write", {
+      writes: { "secret/data/far/a": { data: { A: 1 } }, "secret/data/far/b": { data: { B: 1 } } },
+    });
+    for (const line of ["far/ secret/near/x/", "near/x/ secret/near/y/"])
+      await run(`kv move -one-by-one secret/${line}`);
+    for (const folder of ["secret/", "secret/near/", "secret/near/y/"])
+      expect(await lines(folder)).toContain("create near/y/a A + create near/y/b B");
+  });
+
   it("keeps each change of a protected folder for 400 days, also after a move, and elsewhere the kept versions", async () => {
     const { site, run, lines } = await open();
     await site.write("sys/mounts/other", { type: "kv-v2" });

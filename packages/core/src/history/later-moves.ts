@@ -58,19 +58,34 @@ export async function formerPaths(
   /** The number of the last move that has taken something from each path. Only earlier ones can have brought that. */
   const found = new Map(paths.map((path) => [path, Number.POSITIVE_INFINITY]));
   const waiting = [...found];
-  for (const [path, before] of waiting) {
+  /** Secrets that have moved one by one share the folders above them. */
+  const above = new Map<string, Promise<readonly StoredMove[]>>();
+  const movesAbove = (folder: string) =>
+    above.getOrInsertComputed(folder, () => Array.fromAsync(movesAt(view, folder)));
+  async function* movesAround(path: string): AsyncGenerator<StoredMove> {
     const folders = foldersOf(path);
-    const sources = [...folders.slice(0, -1).map((folder) => movesAt(view, folder)), movesBelow(view, folders.at(-1))];
-    for (const moves of sources) {
-      for await (const move of moves) {
-        const former = move.kind === "move" && move.seq < before ? pathBefore(move, path) : undefined;
-        if (former === undefined || (found.get(former) ?? 0) >= move.seq) continue;
-        found.set(former, move.seq);
-        waiting.push([former, move.seq]);
-      }
+    for (const folder of folders.slice(0, -1)) {
+      const moves = await movesAbove(folder);
+      await tx.pacer.step(1 + moves.length);
+      yield* moves;
+    }
+    yield* movesBelow(view, folders.at(-1));
+  }
+  for (const [path, before] of waiting) {
+    for await (const move of movesAround(path)) {
+      const former = move.kind === "move" && move.seq < before ? pathBefore(move, path) : undefined;
+      if (former === undefined || (found.get(former) ?? 0) >= move.seq) continue;
+      // The search of a folder finds all that has come to the paths inside it.
+      const isCovered = enclosingFolders(former).some((folder) => (found.get(folder) ?? 0) >= move.seq);
+      found.set(former, move.seq);
+      if (!isCovered) waiting.push([former, move.seq]);
     }
   }
   return [...found.keys()];
+}
+
+function enclosingFolders(path: string): readonly string[] {
+  return [...path.slice(0, -1).matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
 }
 
 function pathBefore(move: StoredMove, path: string): string | undefined {
