@@ -19,6 +19,8 @@ interface Failure extends PlacedEntry {
   readonly error: string;
 }
 
+const PLANS_AT_ONCE = 8;
+
 export class RestoreRun {
   readonly restored: (Restored & PlacedEntry)[] = [];
   readonly failed: Failure[] = [];
@@ -52,13 +54,17 @@ export class RestoreRun {
 
   async showPlan(entries: readonly PlacedEntry[]): Promise<void> {
     const paths = new Set(entries.map(({ namespace, path }) => JSON.stringify([namespace, path])));
-    for (const entry of entries) {
+    const plan = async (entry: PlacedEntry) => {
       // What lies in a deleted mount cannot be tried before that is back.
       const follows = paths.has(JSON.stringify([entry.namespace, entry.restore_first]));
-      const { restored, error } = follows ? {} : await this.#attempt(entry, true);
-      const effects = restored === undefined ? [] : effectLines(restored);
-      this.#planned.set(entry.id, effects);
-      this.say([`Restore ${subjectOf(entry)}`, ...(error ? [`  Not possible now: ${reasonOf(error)}`] : effects)]);
+      return { entry, ...(follows ? {} : await this.#attempt(entry, true)) };
+    };
+    for (let at = 0; at < entries.length; at += PLANS_AT_ONCE) {
+      for (const { entry, restored, error } of await Promise.all(entries.slice(at, at + PLANS_AT_ONCE).map(plan))) {
+        const effects = restored === undefined ? [] : effectLines(restored);
+        this.#planned.set(entry.id, effects);
+        this.say([`Restore ${subjectOf(entry)}`, ...(error ? [`  Not possible now: ${reasonOf(error)}`] : effects)]);
+      }
     }
   }
 
