@@ -18,6 +18,7 @@ const NOT_CACHES = [
   "packages/core/src/identity/group-store.ts: earlier",
   "packages/core/src/identity/group-store.ts: mustRunFirst",
   "packages/core/src/pipeline/attempt.ts: dirty",
+  "packages/core/src/pipeline/batch-writes.ts: dirty",
   "packages/core/src/pipeline/pipeline.ts: dirty",
   "packages/system/src/migrations/runner.ts: dirty",
   "packages/system/src/migrations/runner.ts: dirty",
