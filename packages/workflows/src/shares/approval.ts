@@ -76,7 +76,9 @@ export async function requireApproval(api: Api, wish: ProtectionWish): Promise<O
   ];
   if (protections === undefined) return await nameOneByOne(api, wish, steps, notes);
   const names = given.length > 0 ? given.map(({ key }) => key) : undefined;
-  await sendProtection(api, folder, { approvers: names, approvals: wish.approvals, direct }, wish);
+  // The right to a protection is that to the shares of its approvers.
+  if (wish.plans) await run(steps, wish);
+  else await sendProtection(api, folder, { approvers: names, approvals: wish.approvals, direct });
   return { steps: [...steps.map(({ text }) => text), ...texts], notes };
 }
 
@@ -86,8 +88,8 @@ export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
   const ending = approversAt(shares, path);
   const notes = await folderNotes(api, wish.folder, ending);
   const steps = ending.map((each) => removal(api, each));
-  if (protections === undefined) return await run(steps, wish, notes);
-  if (ending.length > 0) await sendProtection(api, path, undefined, wish);
+  if (protections === undefined || wish.plans) return await run(steps, wish, notes);
+  if (ending.length > 0) await sendProtection(api, path);
   return { steps: steps.map(({ text }) => text), notes };
 }
 

@@ -1,6 +1,6 @@
 /** The protection of a folder as one object, and the request that changes it. */
-import { type Api, remove, requireRights, write } from "../api.ts";
-import { named, type Protection, type Recipient, type RunOptions, recipientOf } from "./share.ts";
+import { type Api, remove, write } from "../api.ts";
+import { named, type Protection, type Recipient, recipientOf } from "./share.ts";
 
 export interface ProtectionChange {
   /** The names for the server. The present ones stay without them. */
@@ -23,15 +23,9 @@ export function directLine(protection: Protection): string {
 }
 
 /** Changes the protection in one request, so that its approvers decide about the whole. Without `change`, it ends it. */
-export async function sendProtection(
-  api: Api,
-  folder: string,
-  change?: ProtectionChange,
-  { plans }: RunOptions = {},
-): Promise<void> {
+export async function sendProtection(api: Api, folder: string, change?: ProtectionChange): Promise<void> {
   const path = `sys/protections/${folder.slice(0, -1)}`;
-  if (plans) await requireRights(api, [{ path, capability: change === undefined ? "delete" : "write" }]);
-  else await (change === undefined ? remove(api, path) : write(api, path, change));
+  await (change === undefined ? remove(api, path) : write(api, path, change));
 }
 
 /** A pass of a protection, as `sys/approvals` tells its approvers. */
