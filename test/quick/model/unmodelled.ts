@@ -23,11 +23,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/wrapping/wrap",
   ],
   "It is another spelling of a step of the model.": ["secret/links/:name/sync", "sys/namespaces/api-lock/unlock"],
-  "Its writes are those of a batch. `change-model.test.ts` is the model of the rest.": [
-    "sys/change",
-    "sys/change-plan",
-    "sys/revert",
-  ],
+  "Its writes are those of a batch. `change-model.test.ts` is the model of the rest.": ["sys/change", "sys/revert"],
   "Its deletions pass the checks of single ones, which the model has.": ["sys/batch-delete"],
   "Its recoveries pass the checks of single ones, which the model has.": ["sys/batch-recover"],
   "It only sets the time of a logout, which the model has.": ["auth/token/logout-after"],
