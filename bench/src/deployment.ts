@@ -74,7 +74,7 @@ export async function deploymentBench(args: readonly string[]): Promise<void> {
         saveResult(json, result);
         process.stdout.write(`\n${deploymentTable(result)}\n\nWritten to ${json}\n`);
       },
-      { baseline: launcher },
+      { baseline: launcher, withPeers: launcher === undefined },
     );
   }
   if (turns.some(({ round }) => round.failures > 0)) process.exitCode = 1;

@@ -1,11 +1,12 @@
 /**
- * `npm run bench -- kinds`: each kind of request in `kinds/catalogue.ts` goes to Strongroom without and with read leases,
- * and to OpenBao and Vault. They take turns in short rounds, so that a slow minute of the machine affects all of them.
+ * `npm run bench -- kinds`: each kind of request in `kinds/catalogue.ts` goes to Strongroom, OpenBao and Vault, and to a second
+ * cluster of Strongroom with read leases or of another commit. They take turns in short rounds, so that a slow minute of the machine affects all of them.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { present } from "@strongroom/runtime";
 import { isInLoopback } from "@strongroom/test/loopback-network";
+import { builtBaseline } from "./built-package.ts";
 import { closedLoop, forSeconds } from "./closed-loop.ts";
 import type { Connection } from "./connection.ts";
 import { comparison, contest, type Entrant, HEADER, multiples, type Row } from "./contest.ts";
@@ -23,6 +24,7 @@ const OPTIONS = {
   rounds: [5, "for each row, which shows the median"],
   "warm-up": [60, "seconds of load on Strongroom before the first kind"],
   "kind-warm-up": [6, "seconds before each further kind"],
+  baseline: ["", "a commit or a built clone for the second cluster, which otherwise has read leases"],
   json: ["bench/results/kinds.json", "where the figures are written, after each kind"],
 } as const;
 
@@ -33,15 +35,16 @@ interface Pace {
 }
 
 export async function kindsBench(args: readonly string[]): Promise<void> {
-  const { only, json, seconds, rounds, ...warmUp } = benchOptions(args, OPTIONS);
+  const { only, json, seconds, rounds, baseline, ...warmUp } = benchOptions(args, OPTIONS);
   if (seconds === 0 || rounds === 0) throw new UsageError("--seconds and --rounds must be above 0");
   const kinds = selectedKinds(only);
   const results = only === "" ? {} : storedKinds(json);
+  const launcher = baseline === "" ? undefined : builtBaseline(baseline);
   if (!isInLoopback()) return rerunWithPeers();
   await using postgres = new Postgres();
   await withProducts(
     async (subjects) => {
-      const keyExchanges = await reportKeyExchanges(subjects);
+      const result: KindsResult = { keyExchanges: await reportKeyExchanges(subjects), baseline, kinds: results };
       const products = subjects.map((subject) => new Fixtures(subject, postgres));
       for (const [i, kind] of kinds.entries()) {
         process.stdout.write(`\nKind ${i + 1} of ${kinds.length}, after ${process.uptime().toFixed(0)} s\n${HEADER}\n`);
@@ -54,12 +57,12 @@ export async function kindsBench(args: readonly string[]): Promise<void> {
           process.exitCode = 1;
         }
         for (const fixtures of products) fixtures.disconnect();
-        saveResult(json, { keyExchanges, kinds: results } satisfies KindsResult);
+        saveResult(json, result);
       }
       const table = comparison(Object.values(results).flatMap(({ rows }) => rows));
-      process.stdout.write(`\n${table}\n${kindsSummary({ keyExchanges, kinds: results })}\n\nWritten to ${json}\n`);
+      process.stdout.write(`\n${table}\n${kindsSummary(result)}\n\nWritten to ${json}\n`);
     },
-    { withLeases: true },
+    { baseline: launcher, withLeases: launcher === undefined },
   );
 }
 

@@ -23,8 +23,10 @@ export function rerunWithPeers(): Promise<void> {
 }
 
 interface Entrants {
-  /** The launcher of another release, which replaces the peers. */
+  /** The launcher of another release, which gets a cluster too. */
   readonly baseline?: string | undefined;
+  /** Adds OpenBao and Vault. Default: true. */
+  readonly withPeers?: boolean;
   /** Adds a cluster of Strongroom with read leases. */
   readonly withLeases?: boolean;
 }
@@ -32,14 +34,14 @@ interface Entrants {
 /** Runs `use` with a new cluster of each product. */
 export async function withProducts(
   use: (subjects: readonly Subject[]) => Promise<void>,
-  { baseline, withLeases }: Entrants = {},
+  { baseline, withPeers = true, withLeases }: Entrants = {},
 ): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
   const place = (i: number) => ({ directory: join(directory, String(i)), basePort: BASE_PORT + 100 * i });
   const launchers = Object.entries({ strongroom: builtPackage(), ...(baseline !== undefined && { baseline }) });
   const starts = [
     ...launchers.map(async ([name, launcher], i) => ({ ...(await startStrongroom({ ...place(i), launcher })), name })),
-    ...(baseline === undefined ? [startBao(place(2)), startVault(place(3))] : []),
+    ...(withPeers ? [startBao(place(2)), startVault(place(3))] : []),
     ...(withLeases ? [startStrongroom({ ...place(4), launcher: builtPackage() }).then(namedLeases)] : []),
   ];
   try {

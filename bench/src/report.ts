@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import type { ArchiveFigures } from "./backup-archive.ts";
 import { chartOf } from "./chart.ts";
 import { type CompanyResult, companyTable } from "./company/table.ts";
-import type { Row } from "./contest.ts";
+import { multiples, type Row, ratioText, rowOf } from "./contest.ts";
 import { cpuTable } from "./cpu-table.ts";
 import { type DeploymentResult, deploymentHeadline, deploymentTable } from "./deployment-table.ts";
 import { type LoadRow, leaseTable } from "./distance/lease-table.ts";
@@ -51,6 +51,7 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
   busy: () => ratesTable(kinds, BUSY_CLIENTS),
   deployment: () => deploymentTable(result<DeploymentResult>("deployment")),
   start: () => deploymentHeadline(result<DeploymentResult>("deployment")),
+  plugins: () => pluginsTable(result<{ rows: readonly Row[] }>("plugins").rows),
   budgets: () =>
     table(
       ["load", "copies", "p99 ms of the other tenant", "its failed requests", "peak MiB of a node"],
@@ -241,6 +242,16 @@ function result<T>(name: string): T {
   if (release !== machine.release) remarks.push(`The figures of \`${name}\` are of release ${release}.`);
   if (cpu !== machine.cpu) remarks.push(`\`${name}\` ran on another processor (${cpu}).`);
   return found;
+}
+
+function pluginsTable(rows: readonly Row[]): string {
+  return table(
+    ["request", "multiple", "a second", "OpenBao's", "CPU µs of all processes", "OpenBao's"],
+    multiples(rows).map(({ work, clients, peer, throughput }) => {
+      const both = ["strongroom", peer].flatMap((subject) => rowOf(rows, subject, work, clients) ?? []);
+      return [work, ratioText(throughput), ...both.map((row) => row.perSecond), ...both.map((row) => row.serverCpuUs)];
+    }),
+  );
 }
 
 function tenantRuns(name: string): readonly TenantRun[] {

@@ -18,8 +18,13 @@ export const CLIENTS = [1, 16] as const;
 /** Only the kinds with a busy row have this many too. */
 export const BUSY_CLIENTS = 64;
 
+/** A lower multiple with many clients needs a reason. */
+const CLEAR_LEAD = 1.5;
+
 export interface KindsResult {
   readonly keyExchanges: Readonly<Record<string, string>>;
+  /** The commit of the second cluster; empty if that has read leases instead. */
+  readonly baseline: string;
   readonly kinds: Record<string, { readonly seconds: number; readonly rounds: number; readonly rows: readonly Row[] }>;
 }
 
@@ -42,7 +47,6 @@ export function kindsHeadline(result: KindsResult): string {
     `  It is behind on ${many.filter(isBehind).length} of them with ${CLIENTS[1]} clients, and on ${one.filter(isBehind).length} with one.`,
     `- With ${CLIENTS[1]} clients it serves ${of("KV read")} times the reads and ${of("KV write")} times the writes. The kinds range from ${times(many.slice(-1))} times`,
     `  (${many.at(-1)?.work}) to ${times(many.slice(0, 1))} times (${many[0]?.work}).`,
-    ...leasesLine(result),
   ].join("\n");
 }
 
@@ -75,18 +79,18 @@ export function kindsSummary(result: KindsResult): string {
       .filter(({ failures }) => failures > 0)
       .map(
         ({ failures, subject, work, clients }) =>
-          `${failures} of ${TITLES[subject] ?? "Strongroom with read leases"} (${work}, ${clients} in flight)`,
+          `${failures} of ${TITLES[subject] ?? "the second cluster"} (${work}, ${clients} in flight)`,
       ),
     "Kinds without figures": names.filter((name) => !(name in result.kinds)),
   };
   const lines = Object.entries(lists).map(([title, items]) => `- ${title}: ${items.join("; ") || "none"}.`);
-  return [table, "", ...leasesLine(result), ...lines].join("\n");
+  return [table, "", ...secondClusterLine(result), ...lines].join("\n");
 }
 
-/** Lists each kind that is behind with some number of clients, the weakest first. */
+/** Lists each kind that is behind with some number of clients, or hardly ahead with many, the weakest first. */
 export function behindTable(result: KindsResult): string {
   const all = multiples(rowsOf(result)).sort((a, b) => a.throughput.median - b.throughput.median);
-  const lines = [...Map.groupBy(all.filter(isBehind), ({ work }) => work)].map(([name, behind]) => {
+  const lines = [...Map.groupBy(all.filter(isWeak), ({ work }) => work)].map(([name, behind]) => {
     const own = CLIENTS.flatMap((count) => all.filter(({ work, clients }) => work === name && clients === count));
     const reason = KINDS.find((kind) => kind.name === name)?.paysFor ?? generalReason(behind);
     return [name, ...own.map(({ throughput }) => ratioText(throughput)), reason];
@@ -107,25 +111,37 @@ export function ratesTable(result: KindsResult, clients: number): string {
   );
 }
 
-/** Gives the medians of the cluster with read leases, if it has served all kinds of the result. */
-function leasesLine(result: KindsResult): readonly string[] {
-  const rows = rankedRows(result).flatMap((row) => {
+/** Gives the medians of the second cluster, if it has served all kinds of the result. */
+function secondClusterLine(result: KindsResult): readonly string[] {
+  const { baseline } = result;
+  const second = baseline === "" ? LEASES : "baseline";
+  const rows = rankedRows(result);
+  const inOwnPlace = rows.flatMap((row) => {
     if (row.subject === "strongroom") return [];
-    return row.subject === LEASES ? { ...row, subject: "strongroom" } : row;
+    return row.subject === second ? { ...row, subject: "strongroom" } : row;
   });
-  const all = multiples(rows);
-  if (all.length === 0 || all.length < multiples(rankedRows(result)).length) return [];
+  const all = multiples(inOwnPlace);
+  if (all.length === 0 || all.length < multiples(rows).length) return [];
+  if (baseline === "") return [`- With read leases, the medians are ${mediansText(all)}.`];
+  const gains = multiples(rows, ({ work, clients }) => rowOf(rows, second, work, clients));
+  return [
+    `- The medians of \`${baseline}\` are ${mediansText(all)}.\n  Against that commit, the medians are ${mediansText(gains)}.`,
+  ];
+}
+
+function mediansText(all: readonly Multiple[]): string {
   const [one, many] = CLIENTS.map((count) =>
     middle(
       all.filter(({ clients }) => clients === count),
       "throughput",
-    ).toFixed(1),
+    ).toFixed(2),
   );
-  return [`- With read leases, the medians are ${many} times with ${CLIENTS[1]} clients, and ${one} times with one.`];
+  return `${many} times with ${CLIENTS[1]} clients and ${one} times with one`;
 }
 
 function generalReason(behind: readonly Multiple[]): string {
   const inAllRounds = behind.filter(({ throughput }) => throughput.max < 1);
+  if (!behind.every(isBehind)) return "not known";
   if (inAllRounds.length === 0) return "the rounds lie on both sides of 1";
   return inAllRounds.every(({ clients }) => clients === 1) ? "a lone client; see below" : "not known";
 }
@@ -137,6 +153,10 @@ function rowsOf({ kinds }: KindsResult): readonly Row[] {
 /** Leaves out the kinds in which the products get their requests through different protocols. */
 function rankedRows({ kinds }: KindsResult): readonly Row[] {
   return KINDS.flatMap(({ name, grpc }) => (grpc === undefined ? (kinds[name]?.rows ?? []) : []));
+}
+
+function isWeak(multiple: Multiple): boolean {
+  return isBehind(multiple) || (multiple.clients === CLIENTS[1] && multiple.throughput.median < CLEAR_LEAD);
 }
 
 function isBehind({ throughput }: Multiple): boolean {
