@@ -1,6 +1,6 @@
 /** The program as it is released, for benchmarks of start-up and memory. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { UsageError } from "./options.ts";
@@ -18,6 +18,11 @@ export function builtPackage(root: string = ROOT): string {
 /** Returns the launcher of a commit, or of a clone whose bundle is built. */
 export function builtBaseline(commitOrDirectory: string): string {
   return existsSync(commitOrDirectory) ? builtPackage(commitOrDirectory) : builtCommit(commitOrDirectory);
+}
+
+/** Returns the version that a launcher's sources have. */
+export function releaseOf(launcher: string): string {
+  return (JSON.parse(readFileSync(resolve(launcher, "../../../package.json"), "utf8")) as { version: string }).version;
 }
 
 /** Returns the launcher of a commit of this repository, which is built once and kept in the user's cache. */

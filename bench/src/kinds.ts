@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { present } from "@strongroom/runtime";
 import { isInLoopback } from "@strongroom/test/loopback-network";
-import { builtBaseline } from "./built-package.ts";
+import { builtBaseline, releaseOf } from "./built-package.ts";
 import { closedLoop, forSeconds } from "./closed-loop.ts";
 import type { Connection } from "./connection.ts";
 import { comparison, contest, type Entrant, HEADER, multiples, type Row } from "./contest.ts";
@@ -44,7 +44,11 @@ export async function kindsBench(args: readonly string[]): Promise<void> {
   await using postgres = new Postgres();
   await withProducts(
     async (subjects) => {
-      const result: KindsResult = { keyExchanges: await reportKeyExchanges(subjects), baseline, kinds: results };
+      const result: KindsResult = {
+        keyExchanges: await reportKeyExchanges(subjects),
+        baseline: launcher === undefined ? "" : releaseOf(launcher),
+        kinds: results,
+      };
       const products = subjects.map((subject) => new Fixtures(subject, postgres));
       for (const [i, kind] of kinds.entries()) {
         process.stdout.write(`\nKind ${i + 1} of ${kinds.length}, after ${process.uptime().toFixed(0)} s\n${HEADER}\n`);

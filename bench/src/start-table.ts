@@ -5,6 +5,7 @@ import { markdownTable } from "./table.ts";
 export type Pair<T> = Readonly<Record<"before" | "now", T>>;
 
 export interface StartResult {
+  /** The earlier release. */
   readonly baseline: string;
   readonly cpuMs: Pair<number>;
   readonly newMib: Pair<number>;
@@ -18,7 +19,7 @@ export function startResultTable({ baseline, cpuMs, newMib, restartedMib }: Star
     "resident MiB of an idle node after a restart": restartedMib,
   };
   return markdownTable(
-    ["figure", "now", `\`${baseline}\``, "multiple"],
+    ["figure", "now", baseline, "multiple"],
     Object.entries(figures).map(([name, { before, now }]) => [name, now, before, `${(now / before).toFixed(2)} ×`]),
   );
 }

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import { present } from "@strongroom/runtime";
-import { builtBaseline, builtPackage } from "./built-package.ts";
+import { builtBaseline, builtPackage, releaseOf } from "./built-package.ts";
 import { saveResult } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
@@ -58,7 +58,7 @@ export async function startBench(args: readonly string[]): Promise<void> {
     const cpuMs = { before: median(rounds.map(({ before }) => before)), now: median(rounds.map(({ now }) => now)) };
     await sleep(Math.max(0, quietUntilMs - performance.now()));
     const [newMib, restartedMib] = [await both(fresh, residentMib), await both(restarted, residentMib)];
-    const result: StartResult = { baseline: options.baseline, cpuMs, newMib, restartedMib };
+    const result: StartResult = { baseline: releaseOf(launchers.before), cpuMs, newMib, restartedMib };
     saveResult(options.json, { ...result, grpc: options.grpc !== 0, rounds });
     process.stdout.write(`${startResultTable(result)}\n\nWritten to ${options.json}\n`);
   } finally {

@@ -23,7 +23,7 @@ const CLEAR_LEAD = 1.5;
 
 export interface KindsResult {
   readonly keyExchanges: Readonly<Record<string, string>>;
-  /** The commit of the second cluster; empty if that has read leases instead. */
+  /** The release of the second cluster; empty if that has read leases instead. */
   readonly baseline: string;
   readonly kinds: Record<string, { readonly seconds: number; readonly rounds: number; readonly rows: readonly Row[] }>;
 }
@@ -125,7 +125,7 @@ function secondClusterLine(result: KindsResult): readonly string[] {
   if (baseline === "") return [`- With read leases, the medians are ${mediansText(all)}.`];
   const gains = multiples(rows, ({ work, clients }) => rowOf(rows, second, work, clients));
   return [
-    `- The medians of \`${baseline}\` are ${mediansText(all)}.\n  Against that commit, the medians are ${mediansText(gains)}.`,
+    `- The medians of release ${baseline} are ${mediansText(all)}.\n  Against that release, the medians are ${mediansText(gains)}.`,
   ];
 }
 
