@@ -2,7 +2,7 @@
 # "docker compose exec node-0 strongroom setup".
 x-node: &node
   build: .
-  image: strongroom:0.7.0
+  image: strongroom:0.8.0
   restart: unless-stopped
   init: true
   read_only: true

@@ -12,7 +12,7 @@ interface ProjectFiles {
   readonly references: readonly Source[];
 }
 
-/** A mistyped reference must not reach the program as a password. An image such as `strongroom:0.7.0` is no reference. */
+/** A mistyped reference must not reach the program as a password. An image such as `strongroom:0.8.0` is no reference. */
 const MEANT_AS_REFERENCE = /strongroom:\/\/|^strongroom:?\/.*#/i;
 const REFERENCE = /^strongroom:\/\/([^?#\n]+)(?:\?version=([1-9]\d{0,8}))?#([^#\n]+)$/;
 

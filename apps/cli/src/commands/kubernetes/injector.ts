@@ -19,7 +19,7 @@ export const kubernetesInjector: Command = defineCommand({
   description: `Serves the mutating webhook that adds the agent to pods with vault.hashicorp.com annotations. Runs until it gets SIGINT or SIGTERM. All replicas serve, and they create and renew their certificate themselves.
 
   strongroom kubernetes injector -address=https://strongroom.secrets.svc:8200 \\
-    -agent-image=registry.example.com/strongroom:0.7.0
+    -agent-image=registry.example.com/strongroom:0.8.0
 
 The injector never calls Strongroom: each agent logs in with the service account of its pod.`,
   flags: {
