@@ -30,6 +30,7 @@ describe("a new version", () => {
   it("leaves alone earlier releases, dependencies and tests", () => {
     expect(rewritten("file", 'A server of 1.9.0 sends none. strongroom-1.8.0.tgz "ws": "1.9.0"')).toBeUndefined();
     expect(rewritten("image.test.ts", "strongroom:1.9.0")).toBeUndefined();
+    expect(rewritten("test/releases/1.9.0-1234abcd/release.json", '{\n  "version": "1.9.0"')).toBeUndefined();
   });
 
   it("changes only the workspaces in the lock file", () => {

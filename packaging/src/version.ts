@@ -31,8 +31,8 @@ export function withVersion(files: ReadonlyMap<string, string>, change: VersionC
 function rewrite(path: string, text: string, { from, to, day }: VersionChange): string {
   if (path === "CHANGELOG.md") return released(text, to);
   if (path === "package-lock.json") return lockWith(text, to);
-  // A test names a version as data, or to mean that very release.
-  if (path.endsWith(".test.ts")) return text;
+  // A test or a frozen release names a version as data, or to mean that very release.
+  if (path.endsWith(".test.ts") || path.startsWith("test/releases/")) return text;
   return text
     .replaceAll(CURRENT, (all, before: string, version: string) => (version === from ? before + to : all))
     .replaceAll(CURRENT_MINOR, (_, before: string) => before + to.slice(0, to.lastIndexOf(".")))
