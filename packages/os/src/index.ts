@@ -28,5 +28,6 @@ export { gitHookScript, installedProgram, SSH_ASKPASS, shellCommand, variableLin
 export { ENDS_TREE, exitCodeOf, isSignal, onInterrupt, onSignals, raise, sendSignal } from "./signals.ts";
 export { isInputRedirected } from "./standard-input.ts";
 export { temporaryDirectory } from "./temporary-directory.ts";
+export { lowerThreadPriority } from "./thread-priority.ts";
 export { distinctVariables, loadsCodeHere, mergeEnvironments, variableKey } from "./variables.ts";
 export { foreignCodePage, hasLostQuotes, mayBeRewritten, mayHaveLostCharacters } from "./windows-shells.ts";
