@@ -32,6 +32,7 @@ const AES = "aes256-gcm96";
 const HOST = { common_name: "web.bench.test" };
 const RENEW = "auth/token/renew-self";
 const USES = 100_000_000;
+const BUSY_ROW = { hasBusyRow: true, paysFor: "the nodes race for one row, and the losers run again" } as const;
 
 export const KINDS: readonly Kind[] = [
   { name: "KV write", prepare: writes },
@@ -92,14 +93,14 @@ export const KINDS: readonly Kind[] = [
       return (n) => ({ ...post(RENEW, {}), token: String(tokens[n % tokens.length]) });
     },
   },
-  { name: "renew one token", hasBusyRow: true, prepare: () => always(RENEW, {}) },
-  { name: "write one secret", hasBusyRow: true, prepare: () => (n) => post("secret/data/busy", { data: { n } }) },
+  { name: "renew one token", ...BUSY_ROW, prepare: () => always(RENEW, {}) },
+  { name: "write one secret", ...BUSY_ROW, prepare: () => (n) => post("secret/data/busy", { data: { n } }) },
   {
     name: "one counted token",
-    hasBusyRow: true,
+    ...BUSY_ROW,
     prepare: async (f) => reads(f, [{ token: await f.newToken({ num_uses: USES }) }]),
   },
-  { name: "one counted secret ID", hasBusyRow: true, isLogin: true, prepare: (f) => appRoleLogins(f, USES) },
+  { name: "one counted secret ID", ...BUSY_ROW, isLogin: true, prepare: (f) => appRoleLogins(f, USES) },
   { name: "AppRole login", isLogin: true, prepare: (f) => appRoleLogins(f, 0) },
   { name: "JWT login", isLogin: true, prepare: async (f) => always("auth/jwt/login", await f.jwtLogin("service")) },
   {
@@ -127,6 +128,7 @@ export const KINDS: readonly Kind[] = [
   { name: "encrypt", prepare: transit("encrypt", AES, { plaintext: INPUT }) },
   {
     name: "encrypt 100 values",
+    paysFor: "the audit records have an HMAC of each value, which takes as long as its encryption",
     prepare: transit("encrypt", AES, { batch_input: Array(100).fill({ plaintext: INPUT }) }),
   },
   {
@@ -149,9 +151,14 @@ export const KINDS: readonly Kind[] = [
   },
   { name: "PKI issue", prepare: async (f) => always(`pki/issue/${await f.pkiRole("stored")}`, HOST) },
   { name: "PKI issue, not stored", prepare: async (f) => always(`pki/issue/${await f.pkiRole("unstored")}`, HOST) },
-  { name: "PKI sign", prepare: async (f) => always(`pki/sign/${await f.pkiRole("unstored")}`, { csr: newCsr() }) },
+  {
+    name: "PKI sign",
+    paysFor: "reading and verifying the request takes a sixth of a worker's time, and the signature a seventh",
+    prepare: async (f) => always(`pki/sign/${await f.pkiRole("unstored")}`, { csr: newCsr() }),
+  },
   {
     name: "SSH sign",
+    paysFor: "it commits the holder and the serial, so that an offboarding can name the certificate",
     async prepare(f) {
       await f.mount("ssh");
       await f.write("ssh/config/ca", { key_type: "ssh-ed25519" });
