@@ -1,7 +1,7 @@
 /** The table of `npm run bench -- start`. */
 import { markdownTable } from "./table.ts";
 
-/** Of the baseline and of this checkout. */
+/** A value for the baseline, and one for this checkout. */
 export type Pair<T> = Readonly<Record<"before" | "now", T>>;
 
 export interface StartResult {

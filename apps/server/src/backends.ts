@@ -14,7 +14,7 @@ type Load = (category: Category, folder: string) => Partial<Factories>;
 type Names = Pick<BackendFactory, "category" | "type" | "aliases">;
 
 interface Place extends Pick<Names, "aliases"> {
-  /** By default the type. */
+  /** The backend's folder in its package. The default is the type. */
   readonly folder?: string;
 }
 

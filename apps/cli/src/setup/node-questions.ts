@@ -52,7 +52,7 @@ export const NODE_FLAGS = {
 
 export type NodeFlags = FlagValues<typeof NODE_FLAGS> & { readonly yes: boolean };
 
-/** With these, each answer is that of the earlier run. */
+/** The flags of a run that changes nothing: each answer is that of the earlier run. */
 export const NO_NODE_FLAGS: NodeFlags = {
   address: undefined,
   listen: undefined,
