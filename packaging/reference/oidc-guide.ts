@@ -9,7 +9,7 @@ export const OIDC_GUIDE = "docs/guides/logins/oidc.md";
 /** Returns the guide with the current recipes. */
 export function withRecipes(guide: string): string {
   const sections = Object.values(OIDC_PROVIDERS).flatMap(sectionOf).join("\n\n");
-  return withGeneratedPart({ path: OIDC_GUIDE, text: guide }, sections);
+  return withGeneratedPart({ path: OIDC_GUIDE, text: guide }, `${OIDC_TRIAL}\n\n${sections}`);
 }
 
 function sectionOf(provider: OidcProvider): readonly string[] {
@@ -17,7 +17,6 @@ function sectionOf(provider: OidcProvider): readonly string[] {
   const notes = [
     groups?.naming ?? "The tokens have no groups, so add people to [internal groups](../access/identity.md#groups).",
     ...(domainClaim ? [`**Set \`${domainClaim}\` to your domain**, so that no other account can log in.`] : []),
-    OIDC_TRIAL,
   ];
   return [
     `### ${title}`,
