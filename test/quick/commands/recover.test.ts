@@ -57,6 +57,10 @@ describe("recover", () => {
       Would replace a newer value: secret/app/changed"
     `);
     expect(await values()).toBe("newer - saved - -");
+    const audited = async (operation: string) =>
+      (await site.run(`audit search -path=secret/data/app/deleted -operation=${operation}`)).out;
+    expect(await audited("plan")).toContain("secret/app/deleted");
+    expect(await audited("recover")).not.toContain("secret/app/deleted");
     expect(await site.session(`${recover} -missing-only secret/metadata/app/`)).toMatchInlineSnapshot(`
       "$ recover -snapshot-id=<id> -missing-only secret/metadata/app/
       ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.

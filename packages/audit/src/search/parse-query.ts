@@ -13,6 +13,7 @@ export const AUDITED_OPERATIONS: readonly string[] = [
   "patch",
   "delete",
   "recover",
+  "plan",
   "help",
 ];
 

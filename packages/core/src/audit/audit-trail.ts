@@ -74,6 +74,10 @@ export class AuditTrail {
   /** The log of changes takes it from here too. */
   justification: AuditRequest["justification"];
   ended: Ended | undefined;
+  /** The write is only checked. Its records have the operation `plan`, so that no reader takes them for those of a write. */
+  isPlanned = false;
+  /** The policies have allowed a write of a batch. Its error is then recorded completely, even if it never ran. */
+  isAuthorized = false;
   /** The handler has accepted the write, which stays even if the request fails later. */
   isCommitted = false;
   /** The size of the request's records, once its response or its error is recorded. */
@@ -173,6 +177,7 @@ export class AuditTrail {
     const { message } = asError(thrown);
     const code = thrown instanceof StrongroomError ? thrown.code : "internal";
     try {
+      if (this.isAuthorized) this.#recorded ??= this.#log.request(this.#request(this.#table.latest), this.#who(true));
       if (this.#recorded !== undefined) {
         for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined, message, { status: code });
         const { isCommitted, ended } = this;
@@ -208,7 +213,7 @@ export class AuditTrail {
     return {
       id,
       owner: entry === undefined ? anonymous : tenant,
-      operation: this.operation,
+      operation: this.isPlanned ? "plan" : this.operation,
       path: place?.path ?? path,
       namespace: place?.namespace.path.slice(0, -1) ?? namespace,
       namespaceId: place?.namespace.id,

@@ -32,7 +32,7 @@ export interface WriteBatch {
   gate(): Promise<Gate | undefined>;
   /** Makes the writes in the request's transaction. `passed` is the gate whose approvals they have. */
   write(passed?: Gate): Promise<CoreResult[]>;
-  /** Works like `write` for a plan, whose caller discards the transaction's writes. It audits none, and counts none against a rate. */
+  /** Works like `write` for a plan, whose caller discards the transaction's writes. Each is audited with the operation `plan`. */
   rehearse(): Promise<void>;
   /** Works like `gate`, for a plan. */
   plannedGate(): Promise<Gate | undefined>;

@@ -31,6 +31,7 @@ interface Authorized {
 }
 
 const ABANDONED = refused("the write was not made, because its batch has failed");
+const PLANNED = { result: { kind: "empty" } } as const;
 
 export class BatchOfWrites implements WriteBatch {
   readonly #batch: Attempt;
@@ -86,14 +87,14 @@ export class BatchOfWrites implements WriteBatch {
     return held;
   }
 
-  /** The request keeps no parts afterwards, so the audit trail has no write that was only planned. */
+  /** A plan has no effect, so its writes are recorded only with the response. */
   async #planning<T>(work: () => Promise<T>): Promise<T> {
     this.#isPlan = true;
     try {
       return await work();
     } finally {
       this.#isPlan = false;
-      this.#batch.state.parts = undefined;
+      for (const part of this.#batch.state.parts ?? []) part.end ??= PLANNED;
     }
   }
 
@@ -144,7 +145,8 @@ export class BatchOfWrites implements WriteBatch {
     if (part === undefined) {
       part = { ...whole, ...route, body: RequestBody.of(body), trail: new AuditTrail(services, route.request) };
       whole.parts.push(part);
-      if (!this.#isPlan) checkRate(services, part);
+      part.trail.isPlanned = this.#isPlan;
+      checkRate(services, part);
     } else if (part.write !== undefined && !equalBytes(part.write.body.bytes(), body.bytes())) {
       part.trail.startAgain("the secret has changed, so the write starts again");
     }
@@ -163,6 +165,7 @@ export class BatchOfWrites implements WriteBatch {
 
   #authorize(state: RequestState, { operation, refusal }: BatchWrite): Authorized {
     const { services, tx, mode, nowMs } = this.#batch;
+    state.trail.isAuthorized = false;
     enterRoute(services, tx, state);
     const known = this.#author?.bearer ?? this.#bearers.get(state.namespace);
     // The versions of one change have its time.
@@ -171,6 +174,7 @@ export class BatchOfWrites implements WriteBatch {
     if (attempt.target !== undefined && attempt.target.kind !== "engine") throw notBatchable();
     const resolved = resolve(attempt, operation);
     const permit = authorize(attempt, resolved);
+    state.trail.isAuthorized = true;
     if (refusal !== undefined) throw refusal;
     return { attempt, resolved, permit };
   }

@@ -55,7 +55,10 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Q
   const { services, state, tx, target, bearer, mode } = attempt;
   const { request, trail } = state;
   const recovers = snapshotUse?.recovers === true;
-  if (recovers) trail.operation = "recover";
+  if (recovers) {
+    trail.operation = "recover";
+    trail.isPlanned = snapshotUse.mode === "plan";
+  }
   const authorization =
     bearer === undefined || !takesPolicy(target, operation)
       ? undefined

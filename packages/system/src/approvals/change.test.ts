@@ -23,7 +23,32 @@ const records = () =>
     request: Record<string, unknown>;
   }[];
 
+describe("the plan of a change", () => {
+  const plan = (secrets: unknown) => world.callAs("ann", "update", "sys/change-plan", { body: { secrets } });
+  const planned = () =>
+    records().flatMap(({ type, request: { via, operation, path } }) =>
+      type === "response" && via === "sys/change-plan" ? `${operation} ${path}` : [],
+    );
+
+  it("is audited once for each secret, whether it passes, waits at a gate or finds a conflict", async () => {
+    const [free, gated] = [await newUrl("dev/db"), await newUrl("prod/db")];
+    expect(await plan([free])).toMatchObject({ data: { refusal: "", needs_approval: false } });
+    expect(await plan([gated])).toMatchObject({ data: { refusal: "", needs_approval: true } });
+    await world.put("dev/db", { url: "theirs" });
+    expect(await plan([free])).toMatchObject({ data: { refusal: expect.stringContaining("has changed") } });
+    expect(planned().sort()).toEqual(["dev/db", "dev/db", "prod/db"].map((name) => `plan secret/data/${name}`));
+  });
+});
+
 describe("a change", () => {
+  it("is audited for each of many secrets if a conflict refuses it", async () => {
+    const edits = await Promise.all([...Array.from({ length: 80 }, (_, i) => `dev/${i}`), "dev/db"].map(newUrl));
+    await world.put("dev/db", { url: "theirs" });
+    await expect(sendChange(world, "ann", edits)).rejects.toThrow("has changed");
+    const own = records().filter(({ type, request }) => type === "response" && request["via"] === "sys/change");
+    expect(own.map(({ request }) => request["path"])).toEqual(edits.map(({ path }) => path));
+  });
+
   it("sets and removes keys of many secrets, and keeps what others have written to other keys", async () => {
     const edits = [
       await editOf(world, "dev/db", { set: { url: { a: null } }, remove: ["password"] }),

@@ -63,14 +63,41 @@ describe("sys/batch-delete", () => {
     expect([await left(), await trashed()]).toEqual([["a", "b", "c"], []]);
   });
 
-  it("leaves no trace of a plan in the secrets, the trash, a watch or their audit records", async () => {
+  it("leaves no trace of a plan in the secrets, the trash or a watch, and audits it as a plan", async () => {
     const watch = await world.stream("sys/watch/secret");
     await watch.next();
     expect(await batch({ paths: pathsOf("a", "b"), plan: true })).toEqual({ refusal: "" });
-    expect([await left(), await trashed(), audited()]).toEqual([["a", "b", "c"], [], []]);
+    const planned = pathsOf("a", "b").map((path) => `plan ${path}`);
+    expect([await left(), await trashed(), audited()]).toEqual([["a", "b", "c"], [], planned]);
     await world.put("c");
     expect(await watch.take(1)).toMatchObject([{ path: "c" }]);
     await watch.close();
+  });
+
+  it("audits the path at which a plan is denied", async () => {
+    await world.policy("client", { "secret/metadata/a": ["delete"] });
+    await batch({ paths: pathsOf("a", "b", "c"), plan: true }, { token: await clientToken(world) });
+    const records = world.node.auditRecords().filter(({ type }) => type === "response");
+    expect(records.slice(-3)).toMatchObject([
+      { request: { operation: "plan", path: "secret/metadata/a" }, status: "ok" },
+      { request: { operation: "plan", path: "secret/metadata/b" }, status: "permission_denied" },
+      { request: { path: "sys/batch-delete" } },
+    ]);
+  });
+
+  it("counts each path of a plan against its rate limit", async () => {
+    await world.write("sys/quotas/rate-limit/kv", { path: "secret/metadata/*", rate: 3, interval: "1h" });
+    await batch({ paths: pathsOf("a", "b"), plan: true });
+    await expect(batch({ paths: pathsOf("a", "b"), plan: true })).rejects.toMatchObject({ code: "overloaded" });
+  });
+
+  it("audits each allowed path of a refused batch, which is no flood", async () => {
+    const allowed = pathsOf(...Array.from({ length: 80 }, (_, i) => `many/${i}`));
+    await world.policy("client", { "secret/metadata/many/*": ["delete"] });
+    await world.write("sys/quotas/rate-limit/kv", { path: "secret/metadata/*", rate: 80, interval: "1h" });
+    const paths = [...allowed, ...pathsOf("many/last")];
+    await expect(batch({ paths, plan: true }, { token: await clientToken(world) })).rejects.toThrow("rate limit");
+    expect(audited()).toEqual(paths.map((path) => `plan ${path}`));
   });
 
   it("takes only the secrets of KV mounts, and lets no batch write their metadata", async () => {

@@ -19,7 +19,7 @@ const TABS = [
   { text: "Search", href: "/audit/search" },
 ];
 const DEVICES = { text: "Devices", href: "/audit/devices" };
-const OPERATIONS = { "": "any", ...optionsOf(["read", "list", "create", "update", "patch", "delete"]) };
+const OPERATIONS = { "": "any", ...optionsOf(["read", "list", "create", "update", "patch", "delete", "plan"]) };
 const LIVE_FILTERS = ["path", "client", "operation", "errors"] as const;
 const SEARCH_FILTERS = [...LIVE_FILTERS, "source", "request-id", "since", "until"] as const;
 
