@@ -17,6 +17,7 @@ import { apiPath, requestTarget, requestUrl } from "./api-path.ts";
 import { callerSettings, TIMEOUT_MS } from "./caller-settings.ts";
 import { addressesOf, type Connection } from "./connection.ts";
 import { followGate } from "./held-request.ts";
+import { RefusalPace } from "./refusal-pace.ts";
 import { curlCommand, type Preview, policyFor, RequestPreview } from "./request-preview.ts";
 import { unanswered, wrongScheme } from "./unanswered.ts";
 
@@ -44,6 +45,7 @@ const NODE_PATH = /^sys\/(?:init|seal|storage\/raft\/join|loggers|config\/reload
 export class ServerApi implements Api {
   readonly #connection: Connection;
   readonly #caller: HttpCaller;
+  readonly #pace = new RefusalPace({ clock: nodeClock, timers: nodeTimers });
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -63,7 +65,7 @@ export class ServerApi implements Api {
   async send(request: ApiRequest): Promise<ApiResponse> {
     const { preview, watch } = this.#connection;
     if (preview !== undefined && request.preflight !== true) throw await this.#previewOf(preview, request);
-    const pending = this.#open(request).then(responseOf);
+    const pending = this.#pace.run(() => this.#open(request).then(responseOf));
     const parsed = await (watch?.during(pending) ?? pending);
     // The responses of Go and nginx to a request without TLS.
     if (parsed.status === 400 && /HTTP request .{0,40}to (?:an )?HTTPS (?:server|port)/.test(parsed.text)) {
