@@ -142,24 +142,33 @@ async function migrationsOf(
 
 interface AuditPeriod {
   readonly audit_records?: Readonly<Record<"since" | "days", unknown>>;
+  /** The records of nodes that have left, and of the cluster before a restore. */
+  readonly audit_archive?: Readonly<Record<"since" | "days", unknown>>;
 }
 
-/** Returns the period that the node's audit records cover, or nothing if the token may not ask. */
+/** Returns the periods that the node's audit records and the archive cover, or nothing if the token may not ask. */
 async function auditRecordsOf(
   api: ServerApi,
   { token }: Connection,
   seal: Readonly<Record<string, unknown>>,
 ): Promise<AuditPeriod> {
   if (token === undefined || seal["sealed"] === true || seal["strongroom_version"] === undefined) return {};
-  const response = await api.send({ method: "GET", path: "sys/audit-status" }).catch(() => undefined);
-  const { records_since: since, records_days: days } = response?.json?.data ?? {};
-  return since === undefined ? {} : { audit_records: { since, days } };
+  const response = await api
+    .send({ method: "GET", path: "sys/audit-status", query: { archive: "true" } })
+    .catch(() => undefined);
+  const { records_since, records_days, archive_since, archive_days } = response?.json?.data ?? {};
+  return {
+    ...(records_since !== undefined && { audit_records: { since: records_since, days: records_days } }),
+    ...(archive_since !== undefined && { audit_archive: { since: archive_since, days: archive_days } }),
+  };
 }
 
-function auditRows({ audit_records: period }: AuditPeriod): string[][] {
-  return period === undefined
-    ? []
-    : [["Audit Records", `${display(period.days)} days, since ${display(period.since)}`]];
+function auditRows({ audit_records: own, audit_archive: archive }: AuditPeriod): string[][] {
+  const text = ({ days, since }: NonNullable<typeof own>): string => `${display(days)} days, since ${display(since)}`;
+  return [
+    ...(own ? [["Audit Records", text(own)]] : []),
+    ...(archive ? [["Audit Archive", `${text(archive)} (former nodes; searches include it)`]] : []),
+  ];
 }
 
 function restoreRows(seal: Readonly<Record<string, unknown>>): string[][] {

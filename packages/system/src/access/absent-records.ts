@@ -100,6 +100,12 @@ export async function absentRecords(
   return { nodes: [...present, ...departed], gaps, failures: listing.failures, clusterIds };
 }
 
+/** Returns all members as if they had answered, so that `absentRecords` accounts only for nodes that have left. */
+export async function answeringMembers({ dependencies }: Pick<CoreServices, "dependencies">): Promise<PresentNode[]> {
+  const { members } = await dependencies.cluster.status();
+  return members.map(({ nodeId, name }) => ({ id: String(nodeId), name, state: "answered" }));
+}
+
 function isSetBack(member: PresentNode, { sinceMs }: Period): boolean {
   return member.state === "set back" && member.untilMs > sinceMs;
 }

@@ -115,6 +115,22 @@ describe("a member's archive", () => {
     expect((await search()).paths).toEqual(["kv/payroll"]);
   });
 
+  it("counts in sys/audit-status once searches read it, unless its store hangs", async () => {
+    const { node, time, start, pass, outage, restore } = await world();
+    const query = new Map([["archive", ["true"]]]);
+    const status = async () => bodyOf(await node.call("read", "sys/audit-status", { query }));
+    const [old, startMs] = [start(2), time.wallMs()];
+    await old.read("kv/payroll");
+    await old.stop();
+    expect(await status()).not.toHaveProperty("archive_since");
+    await pass(180 * MINUTE_MS, 10 * MINUTE_MS);
+    await restore();
+    expect(await status()).toMatchObject({ archive_since: new Date(startMs).toISOString(), archive_days: 0.1 });
+    outage.hangs = true;
+    const [late] = await Promise.all([status(), pass(5000)]);
+    expect(late).not.toHaveProperty("archive_since");
+  });
+
   it("keeps few files for a trickle of records, and continues after a restart without writing them again", async () => {
     const { start, pass, files, calls, restore, search } = await world();
     const old = start(2);

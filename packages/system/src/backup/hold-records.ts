@@ -4,7 +4,7 @@ import { EVERY_REQUEST, type Mark, type Piece } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { refused } from "@strongroom/logical";
 import { readSnapshot } from "@strongroom/storage";
-import { type AbsentNode, absentRecords } from "../access/absent-records.ts";
+import { type AbsentNode, absentRecords, answeringMembers } from "../access/absent-records.ts";
 import { requireLatestRestore } from "../common/restore-row.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "namespaceKeys">;
@@ -26,8 +26,7 @@ function recordsPath(services: Services): SystemPath {
         summary: "List the archived audit records of the time after the restored moment.",
         async handler() {
           const { snapshotMs } = await restoreOf(services);
-          const { members } = await services.dependencies.cluster.status();
-          const present = members.map(({ nodeId, name }) => ({ id: String(nodeId), name, state: "answered" as const }));
+          const present = await answeringMembers(services);
           const since = new Date(snapshotMs).toISOString();
           const { nodes, failures, clusterIds } = await absentRecords(services, present, { ...EVERY_REQUEST, since });
           // A copy that was never released is a rehearsal, unless this cluster descends from it.
