@@ -16,6 +16,8 @@ export interface HeldRequest<Value = unknown> {
   readonly apply_on_approval?: boolean;
   /** The versions that a change has written. */
   readonly applied?: readonly AppliedSecret[];
+  /** The ID of an applied change in the log, which `kv revert` takes. */
+  readonly logged_as?: string;
   /** The version that any other applied write has made. */
   readonly version?: number;
   /** The ID of the request that has applied the write, which is its last approval. */
@@ -91,6 +93,8 @@ export interface Change<Value = unknown> {
   readonly entries: readonly ChangeEntry<Value>[] | null;
   readonly has_values: boolean;
   readonly policy?: PolicyChange;
+  /** For a deletion: what it deletes, and whether the trash keeps that. */
+  readonly deletion?: string;
 }
 
 export interface ChangeEntry<Value = unknown> {

@@ -77,7 +77,7 @@ describe("a request at a gate", () => {
       ann(`approvals run ${id}`),
       bob(`approvals approve ${id}`),
     );
-    expect(shown.replace(/(?<=Change ID: )\S+/, "<id>")).toMatchInlineSnapshot(`
+    expect(shown.replace(/(?<=-change-id=)\S+/, "<id>")).toMatchInlineSnapshot(`
       "$ approvals list
       ID | State | Requester | Request | Reason | Details
       <accessor> | pending | ann | Change secret/db | leak | writes password
@@ -94,7 +94,7 @@ describe("a request at a gate", () => {
 
       written: gets a value, which is not compared with the old one.
 
-      Change ID: <id>
+      To approve only what is shown here: -change-id=<id>
 
       Key | Value
       ID | <accessor>
@@ -104,6 +104,7 @@ describe("a request at a gate", () => {
       Reason | leak
       Details | secret/db version 2
       Approved by | bob
+      Undo with | strongroom kv revert secret/db@2
       Ended by | bob"
     `);
     expect(await site.get("db")).toEqual({ password: "second" });
@@ -266,7 +267,7 @@ describe("a held change", () => {
       { line: `approvals approve ${id}`, token: bob },
       { line: "approvals watch -mine -count=1", token: ann },
     );
-    expect(shown.replaceAll(/(?<=Change ID: )\S+/g, "<id>")).toMatchInlineSnapshot(`
+    expect(shown.replaceAll(/(?<=-change-id=)\S+/g, "<id>")).toMatchInlineSnapshot(`
       "$ approvals list
       ID | State | Requester | Request | Reason | Details
       <accessor> | pending | ann | Change 2 secrets in secret/prod/ | db: changes url and removes user; mail: adds host
@@ -286,7 +287,7 @@ describe("a held change", () => {
       secret/prod/db | user | removed | "app"
       secret/prod/mail (new) | host | added | "smtp"
 
-      Change ID: <id>
+      To approve only what is shown here: -change-id=<id>
       $ approvals approve <accessor>
       Change 2 secrets in secret/prod/
 
@@ -297,7 +298,7 @@ describe("a held change", () => {
 
       approvals show -values prints the values, and is audited as a read.
 
-      Change ID: <id>
+      To approve only what is shown here: -change-id=<id>
 
       Key | Value
       ID | <accessor>
@@ -306,10 +307,22 @@ describe("a held change", () => {
       Request | Change 2 secrets in secret/prod/
       Details | secret/prod/db version 2; secret/prod/mail version 1
       Approved by | bob
+      Undo with | strongroom kv revert <id>
       Ended by | bob
       $ approvals watch -mine -count=1
       <accessor>  applied  ann  Change 2 secrets in secret/prod/ | secret/prod/db version 2; secret/prod/mail version 1"
     `);
+  });
+
+  it("names the command that undoes all of it, and `kv revert` points there from an approval's IDs", async () => {
+    const { site, ann, bob, id } = await ask();
+    const { out } = await site.run({ line: `approvals approve ${id}`, token: bob });
+    for (const wrong of [id, /-change-id=(\w+)/.exec(out)?.[1]])
+      expect((await site.run(`kv revert ${wrong}`)).err).toContain("`strongroom approvals show ID` has the command");
+    const shown = await site.run({ line: `approvals show ${id}`, token: bob });
+    const undo = /^Undo with +strongroom kv revert (.+)$/m.exec(shown.out)?.[1];
+    const planned = await site.run({ line: `kv revert -plan ${undo}`, token: ann });
+    expect(planned, planned.err).toMatchObject({ code: 0, out: expect.stringMatching(/secret\/prod\/db .*secret\/prod\/mail /s) });
   });
 
   it("is not approved at a terminal without a yes", async () => {

@@ -135,7 +135,7 @@ describe("a gate", () => {
     expect(out).not.toMatch(/first|second/);
     expect((await ours("bob", `approvals show -values ${id}`)).err).toContain("may read the object");
     expect((await ours("bob", `approvals approve -change-id=0 ${id}`)).err).toContain("has changed since you saw");
-    await ours("bob", `approvals approve -change-id=${/Change ID: (\w+)/.exec(out)?.[1]} ${id}`);
+    await ours("bob", `approvals approve -change-id=${/-change-id=(\w+)/.exec(out)?.[1]} ${id}`);
     expect(await operate("kv get -field=password secret/db")).toBe("second");
   });
 

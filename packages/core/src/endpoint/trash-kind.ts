@@ -18,6 +18,8 @@ export interface RestoreReport {
 
 export interface TrashKind<T extends object = object> {
   readonly noun: string;
+  /** Tells approvers what goes with the object. */
+  readonly along?: string;
   /** A client with sudo may restore it at another path. */
   readonly isMovable?: true;
   /** Puts the object back. `to` is that other path. Throws `LogicalError`, such as `nameTaken`. */

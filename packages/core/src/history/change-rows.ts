@@ -62,14 +62,15 @@ export function readChange(view: Pick<LogicalStorage, "get">, id: string): Store
   return readJsonOnce<StoredChange>(view, CHANGES + id);
 }
 
-/** Reads no row that another change writes, so that the changes of a folder do not conflict. */
-export function writeChange(view: BarrierView, change: StoredChange, timeMs: number): void {
+/** Returns its ID. It reads no row that another change writes, so that the changes of a folder do not conflict. */
+export function writeChange(view: BarrierView, change: StoredChange, timeMs: number): string {
   // Every client sees the ID, so the keys that differed must not go into it.
   let id = change.secrets[0]?.path ?? "";
   do id = digitsOf(timeMs) + createHash("sha256").update(id).digest("hex").slice(0, 5);
   while (view.exists(CHANGES + id));
   writeJson(view, CHANGES + id, change);
   for (const index of change.indexes) view.put(entryPath(index, id), NO_BYTES, { isNew: true });
+  return id;
 }
 
 /** Returns the indexes of the folders around a path, from `top` down. The last one is that of the path's own folder. */

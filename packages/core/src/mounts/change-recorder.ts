@@ -51,6 +51,7 @@ export class ChangeRecorder {
   readonly #parts: RecorderParts;
   readonly #justifications = new WeakMap<Transaction, Justification>();
   readonly #gathered = new WeakMap<Transaction, Gathered>();
+  readonly #lastIds = new WeakMap<Transaction, string>();
 
   constructor(parts: RecorderParts) {
     this.#parts = parts;
@@ -97,6 +98,11 @@ export class ChangeRecorder {
     };
   }
 
+  /** Returns the ID of the last change that a transaction has written whole into one row. */
+  lastIdIn(tx: Transaction): string | undefined {
+    return this.#lastIds.get(tx);
+  }
+
   #isProtected(tx: Transaction, namespace: Namespace, mount: Mount, name: string): boolean {
     return inNamespace(tx, namespace, () => this.#parts.isProtected(tx, mount, name));
   }
@@ -116,7 +122,8 @@ export class ChangeRecorder {
         const part = secrets.length < reported.length && { isPart: true as const };
         inNamespace(tx, namespace, () => {
           const change = { client, justification, lastMove: lastMove(rows, tx), secrets, indexes, ...part };
-          writeChange(rows.view(tx), change, nowMs);
+          const id = writeChange(rows.view(tx), change, nowMs);
+          if (!part) this.#lastIds.set(tx, id);
         });
       }
     }

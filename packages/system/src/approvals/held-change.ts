@@ -13,7 +13,7 @@ import type { SecretScope } from "./secret-place.ts";
 import { bodyOf } from "./shown-parameters.ts";
 
 export interface Applier extends Inspector {
-  readonly services: Inspector["services"] & Pick<CoreServices, "standing">;
+  readonly services: Inspector["services"] & Pick<CoreServices, "changes" | "standing">;
   readonly context: SystemContext;
 }
 
@@ -41,7 +41,13 @@ export async function prepareChange(
   const missing = requests.missing(request, gate?.factors ?? []);
   const obstacle = missing.length > 0 ? changedGate(found, missing) : conflictsOf(plan);
   if (obstacle !== undefined) return { obstacle };
-  return { apply: async () => ({ ...request, applied: await applyPlan(scope, plan, () => batch.write(gate)) }) };
+  return {
+    async apply() {
+      const applied = await applyPlan(scope, plan, () => batch.write(gate));
+      const loggedAs = applier.services.changes.lastIdIn(scope.tx);
+      return { ...request, applied, ...(loggedAs && { loggedAs }) };
+    },
+  };
 }
 
 /** `write` makes the writes of the plan. */

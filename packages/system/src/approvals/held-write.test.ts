@@ -67,6 +67,17 @@ describe("the change of a held write", () => {
     expect(JSON.stringify(await sendAccessor(world, "bob", REQUEST, id))).not.toMatch(/-host|hunter2/);
   });
 
+  it.each([
+    [
+      "sys/mounts/secret",
+      /^It deletes the secrets engine "secret"\. All its secrets.* leases .* from the trash for 7 days\.$/,
+    ],
+    ["sys/policies/acl/reader", /^It deletes the policy "reader"\. It can be restored from the trash for 7 days\.$/],
+  ])("says what the deletion of %s deletes, and whether the trash keeps that", async (path, text) => {
+    const id = await hold("delete", path);
+    for (const approver of ["bob", "cat"] as const) expect((await changeOf(approver, id))["deletion"]).toMatch(text);
+  });
+
   it("confirms no guess to a client that may not read", async () => {
     const guess = (password: string) => hold("update", DB, { data: { password, port: 1 } });
     const [right, wrong] = [await guess("hunter2"), await guess("hunter3")];

@@ -51,6 +51,7 @@ export interface Viewer {
 
 /** A viewer that has a request of its own, and not a watch. */
 export interface Inspector extends Viewer {
+  readonly services: Viewer["services"] & Pick<CoreServices, "trash">;
   readonly context: SystemContext;
 }
 

@@ -42,7 +42,7 @@ import { approvalsWatchPath } from "./watch.ts";
 
 type Services = RequestServices &
   Inspector["services"] &
-  Pick<CoreServices, "budgets" | "standing" | "streams" | "wrapper">;
+  Pick<CoreServices, "budgets" | "changes" | "standing" | "streams" | "wrapper">;
 
 const OWN = { access: "authenticated", follows: "token" } as const;
 const ID = { accessor: { type: "string", description: "The ID of the request.", default: "" } } as const;

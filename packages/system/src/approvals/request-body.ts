@@ -82,6 +82,7 @@ export function summaryOf({ requests, request }: FoundRequest): JsonMembers {
     ended: end ? { ...decision(end), reason: end.reason } : null,
     ...(subject.kind === "call" && subject.appliesOnApproval && { apply_on_approval: true }),
     ...(applied && { applied }),
+    ...(request.loggedAs !== undefined && { logged_as: request.loggedAs }),
     ...(appliedIn !== undefined && { applied_in: appliedIn }),
     ...(version !== undefined && { version }),
   };

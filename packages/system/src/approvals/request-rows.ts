@@ -102,6 +102,8 @@ export interface HeldRequest {
   readonly end?: RequestEnd;
   /** The versions that a change has written. */
   readonly applied?: readonly AppliedSecret[];
+  /** The ID of that change in the log, which `sys/revert` takes. */
+  readonly loggedAs?: string;
   /** The version that the last approval of any other write has made. */
   readonly writtenVersion?: number;
   /** The ID of the last approval as a request, if that has applied a write. The audit and the trash have the write below it. */

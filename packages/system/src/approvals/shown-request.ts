@@ -7,6 +7,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { denied, type JsonNode, type JsonValue, publicValue } from "@strongroom/logical";
 import type { Entry } from "./compared-write.ts";
 import { isApproverOf, requireInvolved } from "./decisions.ts";
+import { deletionText } from "./deletion-text.ts";
 import type { FoundRequest } from "./held-requests.ts";
 import { type HeldWrite, type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
 import { requestBody } from "./request-body.ts";
@@ -43,12 +44,16 @@ export async function shownRequest(
     const hasValues = hasKeys && isReader && comparison !== undefined;
     const entry = (each: Entry) => (hasKeys ? keyBody(each, isReader, values) : fieldBody(write, each, isReader));
     const explained = { ...write, captures: target.match?.captures ?? new Map(), listsHolders: isApprover && holders };
+    // The effect describes the deletion of a secret.
+    const isDeletion = write.operation === "delete" && stored !== "absent" && write.secret === undefined;
+    const deletion = isDeletion ? deletionText(inspector.services, write) : undefined;
     const change = {
       id: write.basis,
       outdated,
       exists: stored === "unknown" ? null : stored !== "absent",
       entries: comparison?.entries.flatMap(entry) ?? null,
       has_values: hasValues,
+      ...(deletion && { deletion }),
       ...(await explain?.(systemContextOf(write), explained)),
     };
     const parameters = shownParameters(target, { query: payload.query, body: write.body }, stored);

@@ -36,6 +36,11 @@ export interface LoggedChange {
 /** A version that no row names is its own change. */
 const VERSION_ID = /^(.+)@([1-9]\d{0,13})$/s;
 
+/** True if a text has the form of an ID that the log shows. */
+export function isLogId(id: string): boolean {
+  return CHANGE_ID.test(id) || VERSION_ID.test(id);
+}
+
 /** Serves one transaction, which must not write. */
 export class ChangeReader {
   readonly scope: SecretScope;

@@ -7,9 +7,12 @@ import { conflictOfRevert } from "../approvals/change-revert.ts";
 import { readSecret, type SecretScope, secretAt } from "../approvals/secret-place.ts";
 import { MAX_WRITES, requireBatchClient } from "../batch/batch-write.ts";
 import { logPage } from "./log-page.ts";
-import { ChangeReader, type LoggedChange, type ShownSecret, valuesPath } from "./logged-change.ts";
+import { ChangeReader, isLogId, type LoggedChange, type ShownSecret, valuesPath } from "./logged-change.ts";
 
 const MOVE_BACK = "move it back with `strongroom kv move`";
+const NOT_OF_APPROVALS =
+  "The IDs of an approval do not serve here: `strongroom approvals show ID` has the command that undoes an applied request";
+
 /** What undoes the operations that no write of values can. */
 const INSTEAD: ReadonlyMap<string, string> = new Map([
   ["move-in", MOVE_BACK],
@@ -73,8 +76,10 @@ async function revertible(reader: ChangeReader, id: string): Promise<LoggedChang
   if (id === "") throw invalidField("change must be the ID of a change, as `strongroom kv log` shows it");
   checkBodyPath(id);
   const found = await reader.find(id);
-  if (found === undefined)
-    throw refused("there is no such change that this token may see: give an ID from `strongroom kv log`");
+  if (found === undefined) {
+    const advice = isLogId(id) ? "" : ` or a version, such as secret/app@3. ${NOT_OF_APPROVALS}`;
+    throw refused(`there is no such change that this token may see: give an ID from \`strongroom kv log\`${advice}`);
+  }
   const change = CHANGE_ID.test(id) ? found : await changeOfVersion(reader, found);
   const { secrets, isWhole } = change;
   if (!isWhole)

@@ -40,6 +40,7 @@ export function trashedEntityKind(services: Services): TrashKind<Entity> {
   const { entities, groups } = services.identities;
   return {
     noun: ENTITY,
+    along: "Its aliases and memberships go with it. Its tokens end for good.",
     restore({ transaction: tx, nowMs }, entity) {
       if ((entities.surviving(tx, entity.id) ?? entities.byName(tx, entity.name)) !== undefined) throw nameTaken();
       for (const alias of entity.aliases) {

@@ -23,6 +23,9 @@ export interface TrashedMount {
   readonly uuid: string;
 }
 
+const WITH_AUTH_METHOD = "Its settings, roles and users go with it. Its tokens and their leases are revoked for good.";
+const WITH_ENGINE =
+  "All its secrets, keys, settings and shares go with it. Its leases are revoked for good, with credentials such as database users.";
 const ENDED_TOKENS = "Its tokens and their leases do not return: its clients must log in again.";
 const ENDED_LEASES =
   "Its leases do not return, and neither do the credentials that went with them, such as database users.";
@@ -31,6 +34,7 @@ export function trashedMountKind(services: ReviewServices, category: MountCatego
   const { mounts, namespaces } = services;
   return {
     noun: category === "auth" ? "auth method" : "secrets engine",
+    along: category === "auth" ? WITH_AUTH_METHOD : WITH_ENGINE,
     isMovable: true,
     async restore(context, { uuid }, to) {
       const { transaction: tx } = context;

@@ -54,6 +54,7 @@ export function trashedNamespaceKind(services: Services, onRestore: NamespaceHoo
   const { dependencies, mounts, namespaces, trashedNamespaces } = services;
   return {
     noun: "namespace",
+    along: "All its mounts, secrets, policies and identities go with it. Its tokens and leases are revoked for good.",
     restore({ transaction: tx }, { id, name, hasSeal, mountUuids }) {
       if (!trashedNamespaces.has(tx, id)) throw refused("the namespace has been erased");
       namespaces.tree(tx, "write");

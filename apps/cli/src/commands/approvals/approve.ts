@@ -21,7 +21,7 @@ Your entity must be in a group that the request names, and your token needs upda
     "change-id": {
       kind: "string",
       value: "ID",
-      help: "The change ID that approvals show has printed. The approval fails if the object has changed since.",
+      help: "The value that approvals show has printed for this option. The approval fails if the object has changed since.",
     },
     yes: { kind: "switch", help: "Do not ask." },
   },

@@ -10,17 +10,18 @@ it("lists the keys, and their values if the server has sent them", () => {
     { name: "t\u001bls", kind: "removed", before: true },
   ];
   const text = changeText({ ...CHANGE, entries }, "update");
-  expect(text).toMatch(/host +changed +"a" +"b"\n.*ls +removed +true.*Change ID: c1/s);
+  expect(text).toMatch(/host +changed +"a" +"b"\n.*ls +removed +true.*-change-id=c1/s);
   expect(text).not.toContain("\u001b");
 });
 
 it("says that nothing changes only of a write that was compared", () => {
   expect(changeText(CHANGE, "update")).toContain("No key or field changes.");
   expect(changeText(CHANGE, "delete")).toContain("It deletes the object.");
+  expect(changeText({ ...CHANGE, entries: null, deletion: "It deletes a." }, "delete")).toMatch(/^\nIt deletes a.\n/);
   expect(changeText({ ...CHANGE, exists: null, entries: null }, "update")).toBe(
     "\nThe changes of this request are not listed: see its parameters.\n",
   );
-  expect(changeText({ ...CHANGE, entries: null }, "update")).toMatch(/not listed.*Change ID: c1/s);
+  expect(changeText({ ...CHANGE, entries: null }, "update")).toMatch(/not listed.*-change-id=c1/s);
 });
 
 it("shows the lines of a policy that differ, and who gains", () => {

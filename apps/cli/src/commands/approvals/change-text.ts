@@ -13,7 +13,7 @@ export function requestText({ change, effect, request_operation: operation = "" 
   if (!change) return effect?.secrets.length ? effectText(effect) : "";
   const hasSecrets = effect?.secrets.some(({ keys }) => keys !== null || change.entries === null);
   if (effect === undefined || !hasSecrets) return changeText(change, operation);
-  return `${change.outdated ? `\n${OUTDATED}` : ""}${effectText(effect)}\nChange ID: ${change.id}\n`;
+  return `${change.outdated ? `\n${OUTDATED}` : ""}${effectText(effect)}\n${approvalHint(change.id)}`;
 }
 
 /** Describes a write by its fields. */
@@ -31,12 +31,18 @@ export function changeText(change: Change, operation: string): string {
       ? "approvals show -values prints the values, and is audited as a read.\n"
       : "",
     ...(policy ? policyParagraphs(policy) : []),
-    change.exists === null ? "" : `Change ID: ${id}\n`,
+    change.exists === null ? "" : approvalHint(id),
   ];
   return paragraphs.map((text) => text && `\n${text}`).join("");
 }
 
-function summaryOf({ exists, entries, policy }: Change, operation: string): string {
+/** It names the flag, because `kv revert` takes another ID of a change. */
+function approvalHint(id: string): string {
+  return `To approve only what is shown here: -change-id=${id}\n`;
+}
+
+function summaryOf({ exists, entries, policy, deletion }: Change, operation: string): string {
+  if (deletion !== undefined) return `${withoutControls(deletion)}\n`;
   if (entries === null) return "The changes of this request are not listed: see its parameters.\n";
   if (operation === "delete") return exists ? "It deletes the object.\n" : "The object does not exist.\n";
   if (!exists) return "The object does not exist yet.\n";

@@ -1,6 +1,7 @@
 /** Requests for approval as text. Other clients chose their words, so control characters are escaped. */
 import { formatDuration } from "@strongroom/runtime";
 import type { AppliedSecret, HeldRequest } from "@strongroom/workflows/responses";
+import { shellWord } from "@strongroom/workflows/trash";
 import { nameOf } from "../../http/held-request.ts";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
@@ -23,6 +24,7 @@ export function detailsOf(held: HeldRequest): string {
   const more = [
     ["Approved by", held.authorizations.map(nameOf).join(", ")],
     ["Warnings", held.warnings?.join(" ") ?? ""],
+    ["Undo with", undoCommand(held)],
     ["Needs", held.needs],
     ["Waits for", held.waits_for ?? ""],
     ["Applied by", held.apply_on_approval && ended === null ? "the last approval" : ""],
@@ -35,6 +37,12 @@ export function detailsOf(held: HeldRequest): string {
     ["Key", "Value"],
     rows.filter(([, value]) => value !== ""),
   );
+}
+
+/** Returns "" unless the request has made a change that the log has. */
+function undoCommand({ secret, version, logged_as: loggedAs }: HeldRequest): string {
+  const id = secret && version !== undefined ? `${secret.name}@${version}` : loggedAs;
+  return id === undefined ? "" : `strongroom kv revert ${shellWord(id)}`;
 }
 
 function stateOf({ state, outdated, change, applied, apply_on_approval: applies }: HeldRequest): string {

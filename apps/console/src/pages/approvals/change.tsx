@@ -59,7 +59,8 @@ export function listedEffect({ effect }: HeldRequest): SecretsEffect<Json> | und
   return effect && effect.secrets.length + effect.notes.length > 0 ? effect : undefined;
 }
 
-function summaryOf({ request, change: { exists, entries, policy } }: ChangeProps): string {
+function summaryOf({ request, change: { exists, entries, policy, deletion } }: ChangeProps): string {
+  if (deletion !== undefined) return deletion;
   if (entries === null) return "The changes of this request are not listed: see its parameters.";
   const noun = request.secret ? "secret" : "object";
   if (request.request_operation === "delete") return exists ? `It deletes the ${noun}.` : `The ${noun} does not exist.`;
