@@ -65,23 +65,15 @@ describe("status", () => {
   });
 
   it("shows how many days the audit records cover", async () => {
-    harness.routes = {
-      "GET /v1/sys/seal-status": [200, { ...OPEN, strongroom_version: "0.8.0" }],
-      "GET /v1/sys/leader": [200, LEADER],
-      "GET /v1/sys/audit-status": [200, { data: { records_since: "2030-01-01T00:00:00.000Z", records_days: 2.5 } }],
-    };
-    const { out } = await harness.run(["status"], { environment: { VAULT_TOKEN: "t" } });
-    expect(out).toMatch(/^Audit Records +2\.5 days, since 2030-01-01T00:00:00\.000Z$/m);
-  });
-
-  it("shows how many days the archive adds to the audit records", async () => {
-    const data = { archive_since: "2029-12-01T00:00:00.000Z", archive_days: 33.5 };
+    const archive = { archive_since: "2029-12-01T00:00:00.000Z", archive_days: 33.5 };
+    const data = { records_since: "2030-01-01T00:00:00.000Z", records_days: 2.5, ...archive };
     harness.routes = {
       "GET /v1/sys/seal-status": [200, { ...OPEN, strongroom_version: "0.8.0" }],
       "GET /v1/sys/leader": [200, LEADER],
       "GET /v1/sys/audit-status": [200, { data }],
     };
     const { out } = await harness.run(["status"], { environment: { VAULT_TOKEN: "t" } });
+    expect(out).toMatch(/^Audit Records +2\.5 days, since 2030-01-01T00:00:00\.000Z$/m);
     expect(out).toMatch(/^Audit Archive +33\.5 days, since 2029-12-01T00:00:00\.000Z /m);
   });
 
