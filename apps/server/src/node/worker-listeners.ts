@@ -1,4 +1,4 @@
-/** Opens a worker's HTTP and gRPC listeners. Only a worker with a gRPC listener loads that library. */
+/** Opens a worker's HTTP and gRPC listeners. */
 import { type ListeningServer, startHttpServer, WebSockets } from "@strongroom/api";
 import type { Core } from "@strongroom/core";
 import { asError } from "@strongroom/runtime";
