@@ -1,4 +1,6 @@
+import { execFile } from "node:child_process";
 import { setImmediate } from "node:timers/promises";
+import { promisify } from "node:util";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { type ThreadHeap, threadHeap, trimIdleHeap, workerHeap } from "./idle-heap.ts";
@@ -99,5 +101,21 @@ describe("trimIdleHeap", () => {
     threadHeap().collect();
     await setImmediate();
     expect(gone.deref()).toBeUndefined();
+  });
+
+  it("returns the pages that a burst has left nearly empty", async () => {
+    const script = `
+      const { threadHeap } = await import(${JSON.stringify(new URL("idle-heap.ts", import.meta.url).href)});
+      const heap = threadHeap();
+      const before = heap.committedBytes();
+      let objects = Array.from({ length: 400_000 }, (_, index) => ({ index }));
+      objects = objects.filter(({ index }) => index % 100 === 0);
+      const burst = heap.committedBytes();
+      heap.collect();
+      setImmediate(() => console.log([burst - before, heap.committedBytes() - before, objects.length].join(" ")));`;
+    const { stdout } = await promisify(execFile)(process.execPath, ["--conditions=source", "--eval", script]);
+    const [burstBytes, leftBytes] = stdout.split(" ").map(Number);
+    expect(burstBytes).toBeGreaterThan(10 * MIB);
+    expect(leftBytes).toBeLessThan(2 * MIB);
   });
 });

@@ -27,6 +27,8 @@ const INTERVALS_WITH_WORK = 20;
 const GROWTH_BYTES = 6 * 1024 * 1024;
 const WORKER_GROWTH_BYTES = 32 * 1024 * 1024;
 const USUAL_BUFFER_BYTES = 8 * 1024 * 1024;
+/** Compacting a larger heap would pause its thread for too long. */
+const COMPACTED_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Looks every 15 seconds until the returned function is called. */
 export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): Cancel {
@@ -58,7 +60,12 @@ export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): C
  * beyond what such a thread always has.
  */
 export function heapOfBuffers(): ThreadHeap {
-  return { ...threadHeap(), committedBytes: () => getHeapStatistics().external_memory - USUAL_BUFFER_BYTES };
+  const collect = collector();
+  return {
+    ...threadHeap(),
+    committedBytes: () => getHeapStatistics().external_memory - USUAL_BUFFER_BYTES,
+    collect: () => collect("major"),
+  };
 }
 
 /** The heap of a worker, which has much compiled code to lose. Any burst fills the young generation, so that is left out. */
@@ -83,6 +90,6 @@ export function threadHeap(): ThreadHeap {
       const { total_physical_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
       return heapBytes + bufferBytes;
     },
-    collect: () => collect("major"),
+    collect: () => collect(getHeapStatistics().used_heap_size <= COMPACTED_BYTES_MAX ? "compacting" : "major"),
   };
 }
