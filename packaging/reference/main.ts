@@ -6,7 +6,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { BACKENDS } from "@strongroom/server/testing";
-import { catalogueOf, catalogueSource, tasksIn } from "./catalogue.ts";
+import { catalogueOf, catalogueSource, lockoutTypesSource, tasksIn } from "./catalogue.ts";
 import { DEFAULTS_GUIDE, withOpenSettings } from "./defaults-guide.ts";
 import { libraryPathSources } from "./library-paths.ts";
 import { libraryPatienceSources } from "./library-patience.ts";
@@ -18,6 +18,7 @@ import { ROOT } from "./sources.ts";
 const catalogue = await catalogueOf(BACKENDS);
 writeFileSync(join(ROOT, "packages/catalogue/src/gen/catalogue.ts"), catalogueSource("CATALOGUE", catalogue));
 writeFileSync(join(ROOT, "packages/catalogue/src/gen/tasks.ts"), catalogueSource("TASKS", tasksIn(catalogue)));
+writeFileSync(join(ROOT, "packages/catalogue/src/gen/lockout-types.ts"), lockoutTypesSource(catalogue));
 for (const sources of [await libraryPathSources(), await libraryPatienceSources(), libraryVariableSources()]) {
   for (const [path, text] of sources) writeFileSync(join(ROOT, path), text);
 }

@@ -21,8 +21,13 @@ const LOADED_ON_USE = [
     onUse: /\/node_modules\/pino\/|\/providers\/provider-api\.ts$|\/(?:aws\/|azure-|google-)credentials\.ts$/,
   },
   {
+    program: "main thread",
+    entry: /\/apps\/server\/src\/run-server\.ts$/,
+    onUse: /\/node_modules\/classic-level\/|\/gen\/catalogue\.ts$|\/consumer\/audit-devices\.ts$/,
+  },
+  {
     program: "worker",
-    entry: /\/threads\/worker-thread\.ts$/,
+    entry: /\/threads\/worker-thread\.ts$|\/api\/src\/grpc\/server\.ts$/,
     onUse:
       /\/node_modules\/(?:@grpc|@bufbuild)\/|\/packages\/(?:auth|secrets)\/src\/(?!kv\/|cubbyhole\/)[^/]+\/backend\.ts$/,
   },

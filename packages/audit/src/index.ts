@@ -12,8 +12,9 @@ export type { ArchiveSearch, FetchObject, SearchedSeries } from "./archive/searc
 export { MARK_MS } from "./archive/shipment.ts";
 export { DEVICE_CONDITIONS } from "./audit-conditions.ts";
 export { AuditLog, type RecordedRequest, type Refusal } from "./audit-log.ts";
-export { AuditDevices, DEVICE_STATUS_FILE } from "./consumer/audit-devices.ts";
+export { AuditDevices } from "./consumer/audit-devices.ts";
 export type { DeviceStatus } from "./consumer/device-consumer.ts";
+export { DEVICE_STATUS_FILE } from "./consumer/status-file.ts";
 export type { DeviceConfig } from "./devices/device.ts";
 export { checkFilePath, PUBLIC_OPTIONS, parseDevice } from "./devices/options.ts";
 export { probeDevice } from "./devices/probe.ts";

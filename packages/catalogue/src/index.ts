@@ -15,5 +15,6 @@ export {
 export type { BackendEntry, Catalogue, RouteEntry } from "./entries.ts";
 export { backendOf, isVaultDefault, routeOf } from "./find.ts";
 export { CATALOGUE } from "./gen/catalogue.ts";
+export { LOCKOUT_TYPES } from "./gen/lockout-types.ts";
 export { TASKS } from "./gen/tasks.ts";
 export { OIDC_PROVIDERS, OIDC_TRIAL, type OidcProvider } from "./oidc-providers.ts";

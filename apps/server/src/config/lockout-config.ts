@@ -1,25 +1,25 @@
 /** The `user_lockout` blocks of a configuration. */
 
-import { CATALOGUE } from "@strongroom/catalogue";
+import { LOCKOUT_TYPES } from "@strongroom/catalogue";
 import type { LockoutDefaults } from "@strongroom/core";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import type { UserLockout } from "@strongroom/logical";
-
-/** The auth methods that count failed logins. */
-const TYPES = CATALOGUE.flatMap(({ type, locksOut }) => (locksOut ? type : [])).sort();
 
 /** `user_lockout "all"` applies to each type without a block of its own. Throws `ConfigError`. */
 export function readUserLockout(reader: ObjectReader, warnings: string[]): LockoutDefaults {
   const byLabel = new Map<string, UserLockout>();
   for (const { label, body, at } of reader.blocks("user_lockout")) {
     const type = label.toLowerCase();
-    if (!["all", ...TYPES].includes(type))
-      throw new ConfigError(`user_lockout ${JSON.stringify(label)} is not known: it is all, ${TYPES.join(", ")}`, at);
+    if (!["all", ...LOCKOUT_TYPES].includes(type))
+      throw new ConfigError(
+        `user_lockout ${JSON.stringify(label)} is not known: it is all, ${LOCKOUT_TYPES.join(", ")}`,
+        at,
+      );
     if (byLabel.has(type)) throw new ConfigError(`user_lockout ${JSON.stringify(label)} is given twice`, at);
     byLabel.set(type, readLockout(new ObjectReader(body, `user_lockout ${JSON.stringify(label)}`, warnings)));
   }
   if (byLabel.size === 0) return {};
-  return Object.fromEntries(TYPES.map((type) => [type, { ...byLabel.get("all"), ...byLabel.get(type) }]));
+  return Object.fromEntries(LOCKOUT_TYPES.map((type) => [type, { ...byLabel.get("all"), ...byLabel.get(type) }]));
 }
 
 /** As in Vault, 0 is the default. */

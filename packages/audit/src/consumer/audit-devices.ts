@@ -2,6 +2,7 @@
  * The audit devices of one node: a consumer for each device in the cluster's table, and the retention of the node's own
  * streams. It runs in one worker; a file shares the devices' status with the others.
  */
+
 import { asError, type Cancel, type Metrics, type Random, type RuntimeParts, Slots, utf8 } from "@strongroom/runtime";
 import { type AuditDeviceMetrics, auditDeviceMetrics } from "../audit-metrics.ts";
 import type { DeviceConfig } from "../devices/device.ts";
@@ -17,6 +18,7 @@ import { HistoryWatch } from "./history-watch.ts";
 import { RecordRoom } from "./record-room.ts";
 import { enforceRetention, type RetentionConsumer, type RetentionOptions } from "./retention.ts";
 import { Rewriter } from "./rewrite.ts";
+import { DEVICE_STATUS_FILE } from "./status-file.ts";
 
 export interface AuditDevicesOptions extends RetentionOptions {
   readonly fileDirectories: readonly string[];
@@ -48,7 +50,6 @@ interface Running {
   readonly converts?: boolean;
 }
 
-export const DEVICE_STATUS_FILE = "devices.json";
 const STATUS_MS = 1000;
 const RETENTION_MS = 10_000;
 /** The intervals between two measurements of the disk. A flood of requests can fill a small one within seconds. */

@@ -13,6 +13,7 @@ import { whileNodeStands } from "../state/node-lock.ts";
 import { NodeWalDisk } from "../wal/node-wal-disk.ts";
 import { recoverWal } from "../wal/recovery.ts";
 import { hasUnfinishedSwap } from "./directory-swap.ts";
+import { hasSnapshotState } from "./snapshot-state.ts";
 
 /** The directory cannot be used for a restore; the message says why, and what to do. */
 class RestoreDirectoryError extends StrongroomError {
@@ -136,14 +137,6 @@ export function discardNode(
 export function endRestore(directory: string): void {
   rmSync(join(directory, MARKER));
   syncDirectory(directory);
-}
-
-/**
- * True if a snapshot has brought the directory's state; no other state begins above index 0. A restored node has its
- * cluster from then on, although it gets its membership only when it is first unsealed.
- */
-export function hasSnapshotState(directory: string): boolean {
-  return existsSync(directory) && readdirSync(directory).some((name) => /^state-[1-9]\d*-\d+$/.test(name));
 }
 
 /** Guards the start of a node. Throws `RestoreDirectoryError` if a restore into this directory was not completed. */
