@@ -154,6 +154,32 @@ describe("trash restore", () => {
     `);
   });
 
+  it("restores a folder whose secrets follow each other, and fails in the plan too if a name is taken", async () => {
+    const names = Array.from({ length: 20 }, (_, i) => `shop/${String(i).padStart(2, "0")}`);
+    const site = await open(...names);
+    const follows = (name: string, source: string) =>
+      site.write(`secret/references/shop/${name}`, { keys: { value: `secret/shop/${source}#value` } });
+    await follows("01", "02");
+    await follows("04", "03");
+    await site.run("kv delete -recursive secret/shop/");
+    expect((await site.run("trash restore -plan secret/shop/")).code).toBe(0);
+    await site.put("shop/10");
+    const planned = await site.run("trash restore -plan secret/shop/");
+    expect([planned.code, planned.out.match(/Not possible now/g)?.length]).toEqual([2, 1]);
+    const { code, out, err } = await site.run("trash restore secret/shop/");
+    expect([code, err]).toEqual([
+      2,
+      expect.stringMatching(/^Not restored: the secret secret\/metadata\/shop\/10 .*\n$/),
+    ]);
+    const named = (verb: string) =>
+      [...out.matchAll(new RegExp(`^${verb} the secret (.*)`, "gm"))].map(([, path]) => path);
+    expect(named("Restored")).toEqual(named("Restore").filter((path) => path !== "secret/metadata/shop/10"));
+    expect(named("Restored")).toHaveLength(19);
+    for (const name of ["02", "03"]) await site.write(`secret/data/shop/${name}`, { data: { value: name } });
+    await site.pass(5);
+    expect([await site.get("shop/01"), await site.get("shop/04")]).toEqual([{ value: "02" }, { value: "03" }]);
+  });
+
   it("brings back a namespace right after its deletion", async () => {
     const site = await open();
     await site.write("sys/namespaces/team");

@@ -11,4 +11,14 @@ export {
   obstacleOfDeletion,
   planFolderDeletion,
 } from "./folder-deletion.ts";
-export { type EntryName, purge, type Restored, type RestoreResult, restore, restoreEach } from "./restore.ts";
+export {
+  type EntryName,
+  isIndependent,
+  type Purged,
+  purge,
+  purgeEach,
+  type Restored,
+  type RestoreResult,
+  restore,
+  restoreEach,
+} from "./restore.ts";

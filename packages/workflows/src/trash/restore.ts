@@ -1,6 +1,7 @@
 /** Restores and purges entries of the trash. */
 import { type Api, type Reply, SharingError } from "../api.ts";
 import type { TrashEntry } from "./entries.ts";
+import { inWaves } from "./waves.ts";
 
 /** Without an ID it means the newest entry of the path. A `TrashEntry` is one. */
 export interface EntryName {
@@ -16,6 +17,16 @@ export interface Restored extends TrashEntry {
   readonly warnings: readonly string[];
 }
 
+export interface Purged extends TrashEntry {
+  /** The number of other entries of the path. */
+  readonly remaining: number;
+}
+
+interface WaveOptions {
+  /** Sends each write only after the one before, as requests for approval should be. */
+  readonly oneByOne?: boolean | undefined;
+}
+
 export interface RestoreOptions {
   /** Another path for a mount. */
   readonly to?: string | undefined;
@@ -25,7 +36,7 @@ export interface RestoreOptions {
   readonly pause?: (ms: number) => Promise<unknown>;
 }
 
-/** One of the two is set. */
+/** One of `restored` and `error` is set. */
 export interface RestoreResult<Entry> {
   readonly entry: Entry;
   readonly restored?: Restored;
@@ -53,23 +64,41 @@ export async function restore(api: Api, { path, id }: EntryName, options: Restor
   }
 }
 
-/** Restores entries in their order. One that the server refuses does not stop the others. */
-export async function* restoreEach<Entry extends EntryName>(
-  api: Api,
+/** Restores entries, and yields the results in their order. One that the server refuses does not stop the others. */
+export function restoreEach<Entry extends EntryName & Pick<TrashEntry, "kind">>(
+  apiOf: (entry: Entry) => Api,
   entries: readonly Entry[],
-  options: RestoreOptions = {},
+  { oneByOne, ...options }: RestoreOptions & WaveOptions = {},
 ): AsyncGenerator<RestoreResult<Entry>> {
-  for (const entry of entries) {
-    yield await restore(api, entry, options).then(
+  const attempt = (entry: Entry): Promise<RestoreResult<Entry>> =>
+    restore(apiOf(entry), entry, options).then(
       (restored) => ({ entry, restored }),
       (error: unknown) => ({ entry, error: refusalOrThrow(error) }),
     );
-  }
+  return inWaves(entries, attempt, (entry) => options.plans === true || (!oneByOne && isIndependent(entry)));
 }
 
-/** Makes a deletion final. `remaining` counts the other entries of the path. */
-export async function purge(api: Api, { path, id }: EntryName): Promise<TrashEntry & { readonly remaining: number }> {
+/** True for a secret. It needs only its mount, and a reference to it may return before it. */
+export function isIndependent({ kind }: Pick<TrashEntry, "kind">): boolean {
+  return kind === "secret";
+}
+
+/** Makes a deletion final. */
+export async function purge(api: Api, { path, id }: EntryName): Promise<Purged> {
   return dataOf(await api.send({ operation: "update", path: `sys/trash/purge/${path}`, body: { ...(id && { id }) } }));
+}
+
+/** Yields the purged entries in their order. Throws the first refusal, and sends no further request then. */
+export function purgeEach(
+  api: Api,
+  entries: readonly EntryName[],
+  { oneByOne }: WaveOptions = {},
+): AsyncGenerator<Purged> {
+  return inWaves(
+    entries,
+    (entry) => purge(api, entry),
+    () => !oneByOne,
+  );
 }
 
 /** Returns the error if it is a response of the server. Without one, the next request would fail too. */

@@ -1,9 +1,9 @@
 /** The command `trash purge`. */
-import { purge } from "@strongroom/workflows/trash";
+import { type EntryName, type Purged, purgeEach } from "@strongroom/workflows/trash";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { confirm } from "../../input/question.ts";
-import { FORMAT_FLAG } from "../../output/format.ts";
+import { FORMAT_FLAG, type Format } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
 import { explained, linesOf, warn } from "../common/shared-folder.ts";
@@ -31,14 +31,13 @@ export const trashPurge: Command = defineApiCommand({
     if (folder !== undefined && chosen.length === 0)
       throw new RemoteError(`The trash has nothing in ${folder.path} that this token may create.`, 404);
     if (!yes) await confirmPurge(context, namespace + path, chosen);
-    const purged = [];
     // The right to purge does not show the entry.
-    for (const entry of chosen.length > 0 ? chosen : [{ path, id }]) {
-      const done = { ...(await explained(purge(trash.apiIn(namespace), entry))), namespace };
-      if (format === "table") context.terminal.out(linesOf([`Success! Purged ${subjectOf(done)}`]));
-      purged.push(done);
-    }
-    const left = [...new Map(purged.map((each) => [each.path, each.remaining]))].filter(([, count]) => count > 0);
+    const names = chosen.length > 0 ? chosen : [{ path, id }];
+    const purged = await explained(purgeAll(context, trash, names, { namespace, format }));
+    // Several entries of a path may go in any order.
+    const left = [...Map.groupBy(purged, (each) => each.path)]
+      .map(([at, all]) => [at, Math.min(...all.map(({ remaining }) => remaining))] as const)
+      .filter(([, count]) => count > 0);
     warn(
       context,
       left.map(([at, count]) => {
@@ -49,6 +48,21 @@ export const trashPurge: Command = defineApiCommand({
     return format === "table" ? EXIT.ok : print(context, format, { body: { data: { purged } } });
   },
 });
+
+async function purgeAll(
+  { terminal }: Context,
+  trash: Trash,
+  entries: readonly EntryName[],
+  { namespace, format }: { readonly namespace: string; readonly format: Format },
+): Promise<readonly (Purged & PlacedEntry)[]> {
+  const purged: (Purged & PlacedEntry)[] = [];
+  for await (const entry of purgeEach(trash.apiIn(namespace), entries, { oneByOne: trash.asksApproval })) {
+    const done = { ...entry, namespace };
+    if (format === "table") terminal.out(linesOf([`Success! Purged ${subjectOf(done)}`]));
+    purged.push(done);
+  }
+  return purged;
+}
 
 async function confirmPurge({ terminal }: Context, path: string, entries: readonly PlacedEntry[]): Promise<void> {
   if (terminal.ask !== undefined && entries.length > 0) terminal.error(entryTable(entries));

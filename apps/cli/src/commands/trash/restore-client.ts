@@ -38,7 +38,7 @@ export async function restoreOfClient(context: Context, trash: Trash, options: R
     const name = withoutControls(JSON.stringify(client.by));
     throw new RemoteError(`The client ${name} is unknown. See who has deleted what with: strongroom trash list`, 200);
   }
-  await run.showPlan(planned);
+  const isPossible = await run.showPlan(planned);
   const deleted = planned.flatMap(namespaceOf);
   const isInside = ({ operation, path }: FoundRequest): boolean =>
     operation === "delete" && deleted.some((namespace) => path.startsWith(namespace));
@@ -84,7 +84,7 @@ export async function restoreOfClient(context: Context, trash: Trash, options: R
     not_searched: [...found.gaps],
   };
   await print(context, options.format, { body: { data }, table: () => "" });
-  if (errors.length > 0) return EXIT.remote;
+  if (errors.length > 0 || (options.plan && !isPossible)) return EXIT.remote;
   return left.length === 0 ? EXIT.ok : EXIT_INCOMPLETE;
 }
 

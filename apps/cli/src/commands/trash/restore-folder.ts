@@ -14,11 +14,11 @@ export async function restoreFolder(
 ): Promise<number> {
   const run = new RestoreRun(context, trash, options);
   const planned = run.newest(entries);
-  await run.showPlan(planned);
+  const isPossible = await run.showPlan(planned);
   run.say(run.supersededLines());
   if (await run.mayRun()) await run.restore(planned);
   const { restored, failed, superseded } = run;
   context.terminal.error(linesOf(run.failureLines()));
   await print(context, options.format, { body: { data: { planned, restored, failed, superseded } }, table: () => "" });
-  return failed.length === 0 ? EXIT.ok : EXIT.remote;
+  return (options.plan ? isPossible : failed.length === 0) ? EXIT.ok : EXIT.remote;
 }

@@ -1,5 +1,5 @@
 /** Plans and restores several entries, and reports each. One that fails does not stop the others. */
-import { type Restored, restoreEach } from "@strongroom/workflows/trash";
+import { isIndependent, type Restored, type RestoreResult, restoreEach } from "@strongroom/workflows/trash";
 import { RemoteError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { confirm } from "../../input/question.ts";
@@ -18,8 +18,6 @@ export interface RunOptions {
 interface Failure extends PlacedEntry {
   readonly error: string;
 }
-
-const PLANS_AT_ONCE = 8;
 
 export class RestoreRun {
   readonly restored: (Restored & PlacedEntry)[] = [];
@@ -52,20 +50,24 @@ export class RestoreRun {
     return byPath.flatMap((all) => all.slice(0, 1));
   }
 
-  async showPlan(entries: readonly PlacedEntry[]): Promise<void> {
+  /** Returns false if the run would leave an entry. Any but a secret may become possible through another restore. */
+  async showPlan(entries: readonly PlacedEntry[]): Promise<boolean> {
     const paths = new Set(entries.map(({ namespace, path }) => JSON.stringify([namespace, path])));
-    const plan = async (entry: PlacedEntry) => {
-      // What lies in a deleted mount cannot be tried before that is back.
-      const follows = paths.has(JSON.stringify([entry.namespace, entry.restore_first]));
-      return { entry, ...(follows ? {} : await this.#attempt(entry, true)) };
-    };
-    for (let at = 0; at < entries.length; at += PLANS_AT_ONCE) {
-      for (const { entry, restored, error } of await Promise.all(entries.slice(at, at + PLANS_AT_ONCE).map(plan))) {
-        const effects = restored === undefined ? [] : effectLines(restored);
-        this.#planned.set(entry.id, effects);
-        this.say([`Restore ${subjectOf(entry)}`, ...(error ? [`  Not possible now: ${reasonOf(error)}`] : effects)]);
-      }
+    // What lies in a deleted mount cannot be tried before that is back.
+    const follows = (entry: PlacedEntry): boolean => paths.has(JSON.stringify([entry.namespace, entry.restore_first]));
+    const tried = entries.filter((entry) => !follows(entry));
+    const results = this.#attempts(tried, { plans: true });
+    const refused: PlacedEntry[] = [];
+    for (const entry of entries) {
+      const { restored, error }: Partial<RestoreResult<PlacedEntry>> = follows(entry)
+        ? {}
+        : (await results.next()).value;
+      const effects = restored === undefined ? [] : effectLines(restored);
+      this.#planned.set(entry.id, effects);
+      this.say([`Restore ${subjectOf(entry)}`, ...(error ? [`  Not possible now: ${reasonOf(error)}`] : effects)]);
+      if (error !== undefined) refused.push(entry);
     }
+    return refused.length === 0 || (refused.length < tried.length && !refused.some(isIndependent));
   }
 
   /** Ends the plan. Returns false if only that was asked for, and throws `LocalError` if the user declines. */
@@ -84,8 +86,7 @@ export class RestoreRun {
     while (left.length > 0) {
       const before = this.restored.length;
       const refused: Failure[] = [];
-      for (const entry of left) {
-        const { restored, error } = await this.#attempt(entry, false);
+      for await (const { entry, restored, error } of this.#attempts(left, { plans: false })) {
         if (restored !== undefined) this.#report({ ...restored, namespace: entry.namespace });
         // A second attempt at a gate would ask its approvers twice.
         const isInvalid = error instanceof RemoteError && error.refusal?.code === "invalid_request";
@@ -106,14 +107,16 @@ export class RestoreRun {
     );
   }
 
-  async #attempt(
-    entry: PlacedEntry,
-    plans: boolean,
-  ): Promise<{ readonly restored?: Restored; readonly error?: Error }> {
-    const [result = {}] = await Array.fromAsync(
-      restoreEach(this.#trash.apiIn(entry.namespace), [entry], { plans, pause }),
-    );
-    return result;
+  #attempts(
+    entries: readonly PlacedEntry[],
+    { plans }: { readonly plans: boolean },
+  ): AsyncGenerator<RestoreResult<PlacedEntry>> {
+    const trash = this.#trash;
+    return restoreEach(({ namespace }) => trash.apiIn(namespace), entries, {
+      plans,
+      pause,
+      oneByOne: trash.asksApproval,
+    });
   }
 
   /** It repeats nothing that the plan has said. */

@@ -34,7 +34,7 @@ export const trashRestore: Command = defineApiCommand({
 
 With -since and -by instead of PATH, it undoes all deletions of one client, such as a terraform destroy, also in child namespaces. It shows its plan first, with the client's other writes in that time. To find those, the token needs read and sudo on sys/audit-tail.
 
-Exit codes: 0 if all is undone, 2 if a restore has failed, and 3 if other writes remain or could not be searched.
+Exit codes: 0 if all is undone, 2 if a restore has failed or the plan shows that one will, and 3 if other writes remain or could not be searched.
 
   strongroom trash restore sys/mounts/pki
   strongroom trash restore secret/shop/db

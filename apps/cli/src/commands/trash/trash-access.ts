@@ -29,8 +29,11 @@ const NO_TRASH = "This server has no trash, so its deletions are final.";
 
 export class Trash {
   readonly server: ServerApi;
+  /** True if a write may ask for approval. Approvers then get one request after the other. */
+  readonly asksApproval: boolean;
 
   constructor(connection: Connection) {
+    this.asksApproval = connection.approval !== undefined;
     // The commands need the responses themselves.
     this.server = new ServerApi({ ...connection, wrapTtl: undefined, keepAlive: true });
   }

@@ -99,7 +99,7 @@ function announce(entry: Entry, { deleted, ended, failures, entries }: FolderDel
   }
   const undo = async (): Promise<readonly string[]> => {
     const failed: string[] = [];
-    for await (const { entry: each, error } of restoreEach(api, entries))
+    for await (const { entry: each, error } of restoreEach(() => api, entries))
       if (error !== undefined) failed.push(`Not restored: ${each.path}: ${error.message}`);
     return [
       `Restored ${entries.length - failed.length} of ${counted(entries.length, "object")}.`,
