@@ -345,6 +345,13 @@ describe("kv delete -recursive", () => {
     expect((await site.run("trash restore secret/many/")).out.match(/^Restored/gm)).toHaveLength(201);
   });
 
+  it("lists the secrets of many subfolders in the order of their names", async () => {
+    const folders = Array.from({ length: 20 }, (_, i) => `apps/${String(i).padStart(2, "0")}`);
+    const names = ["apps/-first", ...folders.flatMap((each) => [`${each}/in/db`, `${each}/key`]), "apps/last"];
+    const { out } = await (await open(...names)).run("kv delete -recursive -plan secret/apps/");
+    expect(out.match(/(?<=^Delete secret\/).*/gm)).toEqual(names);
+  });
+
   it("keeps the shares if a secret stays, and needs -yes if the deletion is final", async () => {
     const { site, token } = await shop();
     const line = "kv delete -recursive secret/shop/";

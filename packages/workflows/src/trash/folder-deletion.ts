@@ -8,6 +8,7 @@ import { described, givesAccess, listShares, pathOf, removal, type StoredShare }
 import { shellWord } from "../shares/shell-word.ts";
 import { listTrash, retentionSeconds, type TrashEntry } from "./entries.ts";
 import { refusalOrThrow } from "./restore.ts";
+import { inWaves } from "./waves.ts";
 
 export interface FolderPlan {
   readonly folder: Folder;
@@ -121,11 +122,19 @@ async function sendBatch(
   }
 }
 
+/** Lists the folders of each level several at a time. The secrets of a subfolder take its place in the order. */
 async function secretsIn(api: Api, folder: Folder): Promise<readonly string[]> {
-  const found: (readonly string[])[] = [];
-  for (const key of (await list(api, listPath(folder))).keys()) {
-    const path = folder.path + key;
-    found.push(key.endsWith("/") ? await secretsIn(api, { ...folder, path }) : [path]);
+  const isFolder = (path: string): boolean => path.endsWith("/");
+  const contentsOf = async (path: string): Promise<readonly [string, readonly string[]]> => [
+    path,
+    [...(await list(api, listPath({ ...folder, path }))).keys()].map((key) => path + key),
+  ];
+  let paths = [folder.path];
+  while (paths.some(isFolder)) {
+    const contents = new Map<string, readonly string[]>();
+    const listings = inWaves(paths.filter(isFolder), contentsOf, () => true);
+    for await (const [path, inside] of listings) contents.set(path, inside);
+    paths = paths.flatMap((path) => contents.get(path) ?? path);
   }
-  return found.flat();
+  return paths;
 }
