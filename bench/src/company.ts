@@ -23,6 +23,8 @@ import { childrenCpuUs, processCpuUs } from "./process-cpu.ts";
 import { processMemory } from "./process-memory.ts";
 
 const MONTH_MS = 30 * 86_400_000;
+/** The writes of groups commit one after the other, so on a busy machine the last of many waits for seconds. */
+const BUILD_TIMEOUT_MS = 120_000;
 const PORTS_OF_A_NODE = 20;
 /** A command that lists what is left to do ends with one of these. */
 const EXIT_CODES_OF_A_REPORT = [2, 3];
@@ -88,7 +90,8 @@ async function build(
   const startMs = performance.now();
   await fillAuditTrail(node, people * requests, MONTH_MS);
   await cluster.up();
-  const pool = new HttpsPool({ ca: readFileSync(cluster.caCertificateFile, "utf8"), token: cluster.rootToken });
+  const ca = readFileSync(cluster.caCertificateFile, "utf8");
+  const pool = new HttpsPool({ ca, token: cluster.rootToken, timeoutMs: BUILD_TIMEOUT_MS });
   const builder = new CompanyBuilder(pool, node.apiAddress);
   const tokens = await builder.build({ people, secretsOfATeam: secrets }).finally(() => pool.close());
   const [builtMs, auditDirectory] = [performance.now(), join(node.dataDir, "audit")];

@@ -8,11 +8,19 @@ import { createSecureContext } from "node:tls";
 const TIMEOUT_MS = 10_000;
 const IDLE_CONNECTIONS_MAX = 1000;
 
+interface PoolOptions {
+  readonly ca: string;
+  readonly token: string;
+  readonly timeoutMs?: number;
+}
+
 export class HttpsPool {
   readonly #agent: Agent;
   readonly #headers: Readonly<Record<string, string>>;
+  readonly #timeoutMs: number;
 
-  constructor({ ca, token }: { readonly ca: string; readonly token: string }) {
+  constructor({ ca, token, timeoutMs = TIMEOUT_MS }: PoolOptions) {
+    this.#timeoutMs = timeoutMs;
     const secureContext = createSecureContext({ ca });
     this.#agent = new Agent({ keepAlive: true, maxFreeSockets: IDLE_CONNECTIONS_MAX, secureContext });
     this.#headers = { "X-Vault-Token": token };
@@ -21,7 +29,7 @@ export class HttpsPool {
   /** Sends a POST if there is a body, and otherwise a GET. Returns the body of a success, and rejects for anything else. */
   send(target: string, path: string, body?: string): Promise<string> {
     const method = body === undefined ? "GET" : "POST";
-    const options = { method, agent: this.#agent, headers: this.#headers, timeout: TIMEOUT_MS };
+    const options = { method, agent: this.#agent, headers: this.#headers, timeout: this.#timeoutMs };
     return new Promise((resolve, reject) => {
       const sent = request(`${target}/v1/${path}`, options, (response) => {
         const { statusCode = 0 } = response;

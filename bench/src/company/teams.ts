@@ -98,7 +98,9 @@ export class CompanyBuilder {
   }
 
   async #send(path: string, body?: object): Promise<Reply> {
-    const text = await this.#pool.send(this.#address, path, body && JSON.stringify(body));
+    const text = await this.#pool.send(this.#address, path, body && JSON.stringify(body)).catch((cause: unknown) => {
+      throw new Error(`The request for ${path} has failed`, { cause });
+    });
     return JSON.parse(text || "{}") as Reply;
   }
 }
