@@ -2,6 +2,6 @@
 
 export { checkAgent } from "./check-agent.ts";
 export type { Overrides } from "./config/agent-config.ts";
-export { writeOutput } from "./host/output-file.ts";
+export { checkOutput, writeOutput } from "./host/output-file.ts";
 export { renderOnce } from "./render-once.ts";
 export { configSources, runAgent } from "./run-agent.ts";

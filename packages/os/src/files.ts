@@ -1,7 +1,10 @@
 /** Writes to paths that the user gave, which may be links, pipes or devices. Only regular files are replaced. */
 import {
+  accessSync,
   type BigIntStats,
   closeSync,
+  constants,
+  existsSync,
   fchmodSync,
   fchownSync,
   fstatSync,
@@ -45,6 +48,17 @@ export function writeTarget(given: string): WriteTarget {
   if (isSameFile(found, fstatSync(STDOUT, { bigint: true }))) return { kind: "stdout", path: given, mode: undefined };
   if (!found.isFile()) return { kind: "stream", path: given, mode: undefined };
   return { kind: "file", path: realpathSync(given), mode: Number(found.mode) & PERMISSION_BITS };
+}
+
+/**
+ * Throws the error of the file system if this process could not create a file at the path. With `createsFolders`, the nearest folder
+ * that exists counts.
+ */
+export function requireCreatable(path: string, { createsFolders }: { readonly createsFolders?: boolean } = {}): void {
+  let folder = dirname(resolve(path));
+  while (createsFolders && folder !== dirname(folder) && !existsSync(folder)) folder = dirname(folder);
+  if (!statSync(folder).isDirectory()) throw new Error(`${folder} is not a folder`);
+  accessSync(folder, constants.W_OK | constants.X_OK);
 }
 
 /** True if standard output and standard error have the same destination. */

@@ -60,6 +60,18 @@ describe("render", () => {
     expect(site.outside.live.size).toBe(1);
   });
 
+  it("fails a dry run whose file could not be written, and creates no folder in one", async () => {
+    const site = await open();
+    site.file("app.tpl", "text");
+    for (const out of ["~/.", "~/app.tpl/in/app.env"]) {
+      const run = await site.run(`render -out=${out} ~/app.tpl`);
+      expect(run).toMatchObject({ code: 1, err: expect.stringContaining("cannot write") });
+      expect(await site.run(`render -dry-run -out=${out} ~/app.tpl`)).toEqual(run);
+    }
+    expect((await site.run("render -dry-run -out=~/new/in/app.env ~/app.tpl")).code).toBe(0);
+    expect(existsSync(join(site.folder, "new"))).toBe(false);
+  });
+
   it("explains bad flags, bad templates and refusals", async () => {
     const site = await open();
     const missingKey = PASSWORD.replace("password", "pin");

@@ -94,6 +94,11 @@ describe("an export to a file", () => {
     expect(existsSync(file)).toBe(false);
   });
 
+  it("fails in its plan too for an invalid recipient, and for a folder that does not exist", async () => {
+    expect(await exported("-plan", "-recipient=age2", file)).toMatchObject({ code: 1, err: has("Invalid -recipient") });
+    expect(await exported("-plan", `${file}.d/in.age`)).toMatchObject({ code: 1, err: has("Cannot write") });
+  });
+
   it("is private and encrypted, and replaces no file", async () => {
     expect(await exported(`-recipient=${keys.recipient}`, file)).toMatchObject({ code: 0, out: has("11 settings") });
     expect(statSync(file).mode & 0o777).toBe(0o600);

@@ -1,9 +1,19 @@
 /** Writes the files that hold secrets. A file is replaced atomically, and only if its bytes change. */
 
-import { closeSync, constants, fstatSync, lstatSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  type Stats,
+} from "node:fs";
 import { dirname, resolve } from "node:path";
 import { adjustRights, type FileRights, modeOfNewFolder, rightsOfReplacement } from "@strongroom/os";
-import { replaceFile, type StagedFile, stageFile } from "@strongroom/os/files";
+import { replaceFile, requireCreatable, type StagedFile, stageFile } from "@strongroom/os/files";
 import { asError, orUndefined } from "@strongroom/runtime";
 import { AgentError } from "../errors.ts";
 import { idOf } from "./owners.ts";
@@ -34,6 +44,15 @@ interface Replacement {
 /** Returns true if the contents have changed. Throws `AgentError`. */
 export function writeOutput(file: OutputFile): boolean {
   return writeOutputs([file]).length > 0;
+}
+
+/** For a dry run. Throws the `AgentError` that `writeOutput` would throw for the place of the file. */
+export function checkOutput(file: OutputFile): void {
+  if (file.path === DISCARDED) return;
+  explained(file, () => {
+    if (replaceable(file.path)?.isFile() && readOutput(file.path)?.equals(file.bytes)) return;
+    requireCreatable(file.path, { createsFolders: file.createsDirectories === true });
+  });
 }
 
 /**
@@ -107,8 +126,7 @@ function explained<T>({ path }: OutputFile, step: () => T): T {
 function stage(file: OutputFile): Replacement | undefined {
   const { path, bytes } = file;
   const wanted = { mode: file.mode, uid: idOf("passwd", file.user), gid: idOf("group", file.group) };
-  const found = lstatSync(path, { throwIfNoEntry: false });
-  if (found !== undefined && !found.isFile() && !found.isSymbolicLink()) throw new Error("it is not a regular file");
+  const found = replaceable(path);
   const existing = found?.isFile() === true ? found : undefined;
   const previous = existing && readAndAdjust(file, wanted);
   if (previous?.equals(bytes) === true) return undefined;
@@ -117,6 +135,13 @@ function stage(file: OutputFile): Replacement | undefined {
   const { mode, owner } = rightsOfReplacement(path, existing, wanted);
   if (file.backup === true && previous !== undefined) replaceFile(`${path}.bak`, previous, mode, { owner });
   return { file, previous, staged: stageFile(path, bytes, mode, { flush: true, owner }) };
+}
+
+/** Returns what is at the path, which must be a file, a link or nothing. */
+function replaceable(path: string): Stats | undefined {
+  const found = lstatSync(path, { throwIfNoEntry: false });
+  if (found !== undefined && !found.isFile() && !found.isSymbolicLink()) throw new Error("it is not a regular file");
+  return found;
 }
 
 /** Reads the existing file. If it has the right bytes already, it gets the configured mode and owner in place. */

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { renderOnce, writeOutput } from "@strongroom/agent";
+import { checkOutput, renderOnce, writeOutput } from "@strongroom/agent";
 import { auth } from "@strongroom/delivery";
 import { requireUnix } from "@strongroom/os";
 import { StrongroomError } from "@strongroom/runtime";
@@ -64,8 +64,8 @@ Credentials that the template requests are real, also with -dry-run. Their lease
       const mode = keepsMode ? undefined : Number.parseInt(perms, 8);
       const own = out === undefined ? [] : [{ path: out, bytes, mode }];
       for (const each of [...files, ...own]) {
+        (isDry ? checkOutput : writeOutput)({ ...each, createsDirectories: true });
         if (isDry) terminal.error(`Would write ${each.path}.\n`);
-        else writeOutput({ ...each, createsDirectories: true });
       }
       if (isDry || out === undefined) await terminal.outBytes(bytes);
       isInUse = !isDry;

@@ -246,7 +246,10 @@ interface Invocation {
 
 async function exportFile({ context, flags, progress }: Invocation, api: PacedApi, path: string): Promise<number> {
   const format = formatFrom(context, flags.format);
-  const file = new ExportFileTarget(path, flags.plan ? {} : await fileKeys(context, "export", flags));
+  // A plan asks for no passphrase.
+  const keys = flags.plan ? { recipients: flags.recipient } : await fileKeys(context, "export", flags);
+  const file = new ExportFileTarget(path, keys);
+  await file.check();
   const plan = await planFile(await readForExport(api, new Selection(flags.only)), table);
   if (flags.plan) return print(context, format, plan);
   if (format === "table") context.terminal.out(`${plan.preview()}\n`);

@@ -26,10 +26,7 @@ describe("a plan", () => {
   path "${RAFT}/remove-peer" { capabilities = ["update", "sudo"] }`,
     );
     await expect(run(await planScale(cluster, 1))).rejects.toThrow(/rules:\n.*remove-peer.*\n.*demote[^\n]*$/);
-    const errors: string[] = [];
-    const noting = { ...terminal, error: (text: string) => void errors.push(text) };
-    expect(await carryOut(noting, await planScale(cluster, 1), { plan: true, yes: true })).toBe(false);
-    expect(errors.join()).toMatch(/would not begin.*rules:\n.*remove-peer/);
+    await expect(run(await planScale(cluster, 1), { plan: true })).rejects.toThrow(/rules:\n.*remove-peer/);
     expect(api.changes).toEqual([]);
   });
 

@@ -33,14 +33,8 @@ export async function carryOut(
 ): Promise<boolean> {
   const lines = steps.map(({ title }, i) => `  ${i + 1}. ${title}\n`).join("");
   terminal.out(`${lines || "Nothing is left to do.\n"}${notice && `\n${notice}\n`}\n`);
-  if (flags.plan) {
-    // A plan needs no login, so a failed check does not fail it.
-    await (steps.length > 0 ? authorize?.() : undefined)?.catch((error: unknown) => {
-      terminal.error(`The steps would not begin like this: ${asError(error).message}\n`);
-    });
-    return false;
-  }
   if (steps.length > 0) await authorize?.();
+  if (flags.plan) return false;
   if (needsConsent && !flags.yes && terminal.ask === undefined)
     throw new LocalError("Nothing was changed. To accept this loss without a terminal, add -yes.");
   if (steps.length > 0 && !flags.yes) await confirm(terminal);

@@ -152,6 +152,16 @@ describe("adopt", () => {
     expect(await run(["shop/web"], { store: "all", isDryRun: true })).toMatchObject([result]);
   });
 
+  it("fails in a dry run too if the token may not create the secret", async () => {
+    const { folder, outcomes } = world(secret("web"));
+    await node.allow({ [`secret/data/${folder}/*`]: ["read"] });
+    expect(await outcomes(["shop/web"], { isDryRun: true })).toEqual([
+      `shop/web failed: this token may not create secret/data/${folder}/shop/web`,
+    ]);
+    expect(await outcomes(["shop/web"])).toEqual([expect.stringMatching(/^shop\/web failed: .*denied/s)]);
+    await node.allow();
+  });
+
   it("falls back to Merge, with a warning, if the cluster's definition lacks CreateOrMerge", async () => {
     const schema = ["creationPolicy", "target", "spec"].reduce<object>(
       (inner, name) => ({ properties: { [name]: inner } }),

@@ -136,7 +136,10 @@ async function store(
 ): Promise<"copied" | "present" | "missing"> {
   let stored = await read(kv, path);
   const isNew = stored === undefined;
-  if (isNew && isDryRun) return "missing";
+  if (isNew && isDryRun) {
+    if (await lacksCreate(kv, path)) throw new SetupError(`this token may not create ${path}`);
+    return "missing";
+  }
   if (isNew) {
     const failure = await kv
       .call({ method: "PUT", path, data: { data, options: { cas: 0 } } })
@@ -148,6 +151,17 @@ async function store(
   if (isDeepStrictEqual(stored, data)) return isNew ? "copied" : "present";
   const what = stored === null ? "a deleted version" : "other data";
   throw new SetupError(`${path} has ${what}, which stays as it is: choose another folder`);
+}
+
+/** False also if the token may not ask. */
+async function lacksCreate(kv: Kv, path: string): Promise<boolean> {
+  const reply = await kv
+    .call({ method: "PUT", path: "sys/capabilities-self", data: { path } })
+    .catch((error: unknown) => {
+      if (replyOf(error)?.status !== 403) throw error;
+    });
+  const held = memberAt(reply, "data", "capabilities");
+  return Array.isArray(held) && !held.includes("create") && !held.includes("root");
 }
 
 /** Returns undefined if the secret has no version, and null if its newest one is deleted. */

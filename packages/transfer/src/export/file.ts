@@ -19,8 +19,9 @@ import type { ReadableStream } from "node:stream/web";
 import { type Api, LocalError } from "@strongroom/client/commands";
 import { parseExactly } from "@strongroom/json/exact";
 import { createPrivateFile } from "@strongroom/os";
+import { requireCreatable } from "@strongroom/os/files";
 import { asError, copyBytes, utf8 } from "@strongroom/runtime";
-import type { Identity } from "age-encryption";
+import type { Encrypter, Identity } from "age-encryption";
 import type { Exported } from "../import/plan.ts";
 import type { KvMount, LeftOut, ReadSecret, Secret, Source, Target } from "../items.ts";
 import { PacedApi } from "../paced-api.ts";
@@ -184,6 +185,16 @@ export class ExportFileTarget implements Target {
     this.#part = `${path}.part`;
   }
 
+  /** Throws `LocalError` for an invalid recipient, or a folder that cannot take the file. It writes nothing. */
+  async check(): Promise<void> {
+    await this.#encrypter();
+    try {
+      requireCreatable(this.#path);
+    } catch (cause) {
+      throw this.#unwritable(cause);
+    }
+  }
+
   async putSecret(mount: KvMount, secret: Secret): Promise<readonly string[]> {
     await this.put({ in: mount.path, secret });
     return [];
@@ -206,7 +217,11 @@ export class ExportFileTarget implements Target {
     await append(await this.#opened, line);
   }
 
-  async #open(): Promise<OpenFile> {
+  #unwritable(cause: unknown): LocalError {
+    return new LocalError(`Cannot write ${this.#path}: ${asError(cause).message}`, { cause });
+  }
+
+  async #encrypter(): Promise<Encrypter> {
     const { Encrypter } = await import("age-encryption");
     const encrypter = new Encrypter();
     if (this.#keys.passphrase !== undefined) encrypter.setPassphrase(this.#keys.passphrase);
@@ -218,6 +233,11 @@ export class ExportFileTarget implements Target {
         throw new LocalError(`Invalid -recipient (number ${i + 1}): give a public key of age, which begins with age1.`);
       }
     }
+    return encrypter;
+  }
+
+  async #open(): Promise<OpenFile> {
+    const encrypter = await this.#encrypter();
     if (this.#keys.recipients !== undefined) {
       // Public keys cannot decrypt the file for the comparison. This recipient keeps the file's key, and adds no stanza.
       encrypter.addRecipient({
@@ -235,7 +255,7 @@ export class ExportFileTarget implements Target {
       await pipeline(Readable.fromWeb(encrypted), file);
     };
     const written = write().catch((cause: unknown) => {
-      throw new LocalError(`Cannot write ${this.#path}: ${asError(cause).message}`, { cause });
+      throw this.#unwritable(cause);
     });
     written.catch(() => {});
     const opened = { writer: writable.getWriter(), written };

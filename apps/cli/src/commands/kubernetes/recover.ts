@@ -50,7 +50,7 @@ With -snapshot it restores that backup instead, and all later writes are lost. T
     const folder = flags.folder || "strongroom-recovery";
     return withPods(context, flags, async (cluster) => {
       if (flags.abort) return carryOut(terminal, await Recovery.planAbort(cluster), flags).then(() => EXIT.ok);
-      if (!flags.plan) cluster.requireCredentials();
+      cluster.requireCredentials();
       const plan = await Recovery.plan(cluster, {
         snapshot,
         lost,
