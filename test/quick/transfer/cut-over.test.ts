@@ -71,6 +71,44 @@ describe("cut-over with the URL of the old server", () => {
     expect(await to.run(["cut-over"])).toMatchObject({ code: 3, err: has("has not reached its end") });
   });
 
+  it("refuses a token that may not end the move before it seals, and in both plans", async () => {
+    await rehearse();
+    const policy = `path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
+path "sys/move/cut-over" { capabilities = ["read"] }`;
+    await to.write("sys/policies/acl/mover", { policy });
+    const { token } = await to.createToken({ policies: ["mover"] });
+    const environment = { VAULT_TOKEN: token, VAULT_REMOTE_TOKEN: from.node.rootToken };
+    for (const words of [["-plan"], ["-plan", from.address], [from.address]]) {
+      const result = await to.run(["cut-over", ...words], { typed: old.share, environment });
+      expect(result).toMatchObject({ code: 2, err: has("update and sudo on sys/move/cut-over") });
+    }
+    expect(await state()).toEqual(["open", false]);
+  });
+
+  it("is refused in the plan too while a namespace is sealed", async () => {
+    await rehearse();
+    const data = { gaps: [], mounts: [], totp_missing: [], sealed: ["team/"], move_open: true };
+    to.amend("read sys/bridge", () => data);
+    for (const flags of [["-plan"], []])
+      expect(await cutOver(flags)).toMatchObject({ code: 3, err: has("team/ is sealed") });
+  });
+
+  it("makes the plan of a later import fail, as another open move does", async () => {
+    const planned = () =>
+      to.run(["import", "-complete", "-plan", from.address], {
+        typed: old.share,
+        environment: { VAULT_REMOTE_TOKEN: from.node.rootToken },
+      });
+    await to.write("sys/move", { source: "another/", addresses: ["https://another:8200"] });
+    expect(await planned()).toMatchObject({ code: 2, err: has("a move from https://another:8200 is open") });
+    await to.remove("sys/move");
+    await rehearse();
+    expect(await planned()).toMatchObject({ code: 0 });
+    expect(await cutOver()).toMatchObject({ code: 0 });
+    poseAs("active");
+    expect(await planned()).toMatchObject({ code: 2, err: has("the move from this source was cut over") });
+  });
+
   it("does not take a rehearsal for the last import", async () => {
     await rehearse();
     poseAs("sealed");

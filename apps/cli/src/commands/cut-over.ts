@@ -11,6 +11,7 @@ import { EXIT_INCOMPLETE } from "../output/verdict.ts";
 import { type LastImport, lastImport } from "./bridge/last-import.ts";
 import { checkOrder, type ImportStatus } from "./bridge/move-order.ts";
 import { type BridgeReport, dependenceText, hazardsOf, storedReport } from "./bridge/report.ts";
+import { requireCutOverRight } from "./bridge/rights.ts";
 import { type Command, defineApiCommand } from "./common/api-command.ts";
 import { transferApi } from "./common/transfer-api.ts";
 import { LAST_IMPORT_FLAGS } from "./transfer-command.ts";
@@ -63,6 +64,7 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
       throw error;
     });
     const move = bridge?.move_open === true ? await openMove(api, selection) : undefined;
+    if (move !== undefined && url === undefined) await requireCutOverRight(api);
     const order =
       move &&
       (await checkOrder(move, {

@@ -78,8 +78,10 @@ function statePath(services: Services): SystemPath {
     },
     operations: {
       read: {
-        summary: "Show the state of the move, and its last snapshot.",
-        handler({ transaction: tx }) {
+        summary: "Show the state of the move, and its last snapshot. With a source, refuse as a write would.",
+        handler({ transaction: tx }, fields) {
+          const [source, namespace] = [fields.get("source"), withSlash(fields.get("namespace"))];
+          if (source !== "") continuedMove(namespaceKeys, tx, { source, namespace });
           const move = findImport(namespaceKeys, tx);
           if (move === undefined) return { kind: "not-found" };
           const proof = PROOF.read(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH);
@@ -93,26 +95,17 @@ function statePath(services: Services): SystemPath {
           if (source === "" || addresses.length === 0) throw invalid("missing source or addresses");
           if (!addresses.every(isPlainAddress)) throw invalid("an address must be like https://old-vault:8200");
           const namespace = withSlash(fields.get("namespace"));
-          const earlier = findImport(namespaceKeys, tx);
-          const isSame = earlier?.source === source && earlier.namespace === namespace;
-          if (earlier?.state === "open" && !isSame) {
-            throw refused(`a move from ${earlier.addresses[0]} is open: cut over, or delete sys/move to abandon it`);
-          }
-          if (
-            finishedImports(namespaceKeys, tx).some((move) => move.source === source && move.namespace === namespace)
-          ) {
-            throw refused("the move from this source was cut over, and its snapshot would bring back outdated state");
-          }
+          const earlier = continuedMove(namespaceKeys, tx, { source, namespace });
           const after = { addresses, caCertificate: fields.get("ca_cert") };
-          SOURCE_CA.check(fields, { before: isSame ? earlier : undefined, after });
+          SOURCE_CA.check(fields, { before: earlier, after });
           writeImport(namespaceKeys, tx, {
-            id: isSame ? earlier.id : toHex(entropy.bytes(8)),
+            id: earlier?.id ?? toHex(entropy.bytes(8)),
             state: "open",
             source,
             addresses: [...new Set(addresses)],
             caCertificate: fields.get("ca_cert"),
             namespace,
-            openedMs: isSame ? earlier.openedMs : Math.floor(nowMs),
+            openedMs: earlier?.openedMs ?? Math.floor(nowMs),
             cutOverMs: 0,
           });
           namespaceKeys.view(tx, SYSTEM_SCOPE).delete(PROOF_PATH);
@@ -226,6 +219,22 @@ function cutOverPath(services: Services): SystemPath {
     synopsis: "End a complete move, so that this cluster may take the leases.",
     description: "`strongroom cut-over` calls it once it has found no gap, and the old server sealed or stopped.",
   });
+}
+
+/** Returns the move that an import would continue, or undefined for a new one. Throws `LogicalError` if it can do neither. */
+function continuedMove(
+  views: Services["namespaceKeys"],
+  tx: Transaction,
+  { source, namespace }: Pick<ImportRow, "source" | "namespace">,
+): ImportRow | undefined {
+  const isSame = (move: Pick<ImportRow, "source" | "namespace">): boolean =>
+    move.source === source && move.namespace === namespace;
+  const earlier = findImport(views, tx);
+  if (earlier?.state === "open" && !isSame(earlier))
+    throw refused(`a move from ${earlier.addresses[0]} is open: cut over, or delete sys/move to abandon it`);
+  if (finishedImports(views, tx).some(isSame))
+    throw refused("the move from this source was cut over, and its snapshot would bring back outdated state");
+  return earlier && isSame(earlier) ? earlier : undefined;
 }
 
 function requireImport(views: Services["namespaceKeys"], tx: Transaction): ImportRow {

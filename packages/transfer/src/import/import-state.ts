@@ -30,12 +30,27 @@ export async function openMove(
   const [own, addresses] = [trimEnd(source.address, "/"), await addressesOf({ source, record }, nodes)];
   for (const [node, address] of addresses) record.rememberNode(node, address);
   await put(root, "sys/move", {
-    source: `${clusterId}/${source.namespace}`,
+    ...endsOf({ source, target, clusterId }),
     addresses: [own, ...addresses.values()],
     ca_cert: caCertificate,
-    namespace: target.namespace,
   });
   return addresses.size === 0 ? [own] : voters.flatMap((node) => addresses.get(`https://${node}`) ?? []);
+}
+
+/** For a plan. Throws like `openMove`, and changes nothing. */
+export async function requireOpenable(
+  root: PacedApi,
+  run: Pick<ImportRun, "source" | "target" | "clusterId">,
+): Promise<void> {
+  await root.call({ method: "GET", path: "sys/move", query: endsOf(run) }, [404]);
+}
+
+function endsOf({
+  source,
+  target,
+  clusterId,
+}: Pick<ImportRun, "source" | "target" | "clusterId">): Record<string, string> {
+  return { source: `${clusterId}/${source.namespace}`, namespace: target.namespace };
 }
 
 /** Returns the ID of the open move, if there is one. A token that may not read it fails at the first write. */

@@ -3,7 +3,7 @@ import { nodeClock } from "@strongroom/runtime/node";
 import type { Outcome, Plan } from "../copy-secrets.ts";
 import { AccessCheck } from "../import/access-check.ts";
 import type { ImportRun } from "../import/import-run.ts";
-import { idOfOpenMove, openMove, withdrawProof } from "../import/import-state.ts";
+import { idOfOpenMove, openMove, requireOpenable, withdrawProof } from "../import/import-state.ts";
 import { mountItemPath, mountPathOf } from "../import/inventory.ts";
 import { put, type Stage } from "../import/kind.ts";
 import { type Before, beforeImport, madeHere } from "../import/made-here.ts";
@@ -123,6 +123,7 @@ export class CompleteImport {
   /** Takes the place of `open` in a plan. */
   async foresee(): Promise<void> {
     const { run, tally } = this.#context;
+    await requireOpenable(this.#complete.root, run);
     for (const note of await decideMerge(run, this.#complete)) tally({ path: "sys/" }).notes.add(note);
   }
 

@@ -7,12 +7,14 @@ import { type ImportOutcome, type PacedApi, SNAPSHOT_PATH } from "@strongroom/tr
 import { LocalError } from "../../errors.ts";
 import { ActiveNodeApi } from "../../http/active-node-api.ts";
 import type { Connection } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { importForCutOver, type LastImportFlags, remoteConnection } from "../transfer-command.ts";
 import type { ImportStatus } from "./move-order.ts";
-import { OldServer, requireSealRight } from "./old-server.ts";
+import { OldServer } from "./old-server.ts";
 import { hazardsOf, storedReport } from "./report.ts";
+import { requireCutOverRight, requireSealRight } from "./rights.ts";
 
 export interface LastImport {
   /** The number of nodes that it has sealed. */
@@ -52,7 +54,8 @@ export async function lastImport(given: Given): Promise<LastImport> {
       "No active node of the old server answers, so there can be no last import. Unseal it. If you have imported for the last time and sealed it yourself, run `strongroom cut-over` without a URL.",
     );
   }
-  await requireSealRight(active);
+  await requireSealRight(new ServerApi(active));
+  await requireCutOverRight(api);
   const verdict = await importForCutOver({ context, flags, connection, source: answers ? typed : active }, (outcome) =>
     afterImport(given, old, outcome),
   );
@@ -66,10 +69,11 @@ async function afterImport(
   { run, completeImport }: Pick<ImportOutcome, "completeImport" | "run">,
 ): Promise<Verdict | undefined> {
   const gaps = [...run.gaps.open.keys()].map((path) => `The gap ${path}`);
-  if (gaps.length > 0 || flags.plan) return verdictOf({ against: gaps, doubts: [] });
-  // The cluster knows further gaps, such as a missing enrolment.
-  const ready = verdictOf(hazardsOf(await storedReport(api, [])));
-  if (ready.answer !== "yes") return ready;
+  if (gaps.length > 0) return verdictOf({ against: gaps, doubts: [] });
+  // The cluster knows further gaps, such as a missing enrolment. An import that is only planned might mend these.
+  const stored = await storedReport(api, []);
+  const ready = verdictOf(hazardsOf(flags.plan ? { ...stored, gaps: [] } : stored));
+  if (flags.plan || ready.answer !== "yes") return ready;
   for (let attempt = 0; attempt < SEAL_ATTEMPTS_MAX; attempt++) {
     const node = await old.activeNode();
     if (node === undefined) break;

@@ -79,12 +79,3 @@ export class OldServer {
     }
   }
 }
-
-/** Throws `RemoteError` if the source says that the token may not seal it. */
-export async function requireSealRight(connection: Connection): Promise<void> {
-  const request = { method: "PUT", path: "sys/capabilities-self", body: '{"path":"sys/seal"}', inRoot: true } as const;
-  const { json } = await new ServerApi(connection).call(request, [403]);
-  const held = json?.data?.["capabilities"] as readonly string[] | undefined;
-  if (held === undefined || held.includes("root") || (held.includes("sudo") && held.includes("update"))) return;
-  throw new RemoteError("The source's token needs update and sudo on sys/seal. Nothing was changed.", 403);
-}
