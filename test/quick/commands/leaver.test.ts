@@ -26,6 +26,21 @@ async function open() {
   return { site, due, token, replace };
 }
 
+describe("the plan of an offboarding", () => {
+  it("is no success for a token that may only read it", async () => {
+    const { site } = await open();
+    const planWith = async (name: string, capabilities: string) => {
+      const token = await site.token(name, { "sys/offboard/*": capabilities, "sys/audit-tail": "read sudo" });
+      return await site.run({ line: "offboard -plan lea", token });
+    };
+    expect(await planWith("reader", "read sudo")).toMatchObject({
+      code: 3,
+      out: expect.stringContaining("this token may read the plan, but not offboard"),
+    });
+    expect((await planWith("operator", "read update sudo")).code).toBe(0);
+  });
+});
+
 describe("a secret that a leaver knows", () => {
   it.each([
     ["move secret/shop/ secret/store/", ["secret/data/store/db"]],

@@ -42,6 +42,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">)
   const client = history?.client ?? target.client;
   const { holdings, leases } = await heldBy(run, target, client);
   if (isSelf) report.problems.add("the client has the token of this request");
+  if (!(await mayOffboard(run, wish.name))) report.problems.add("this token may read the plan, but not offboard");
   for (const lease of leases) report.lease(lease);
   await reportPlanned(run, { ...target, client }, holdings);
   await endTrashed(run, { ...target, client }, "list");
@@ -89,6 +90,14 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   const problems = report.problems.size + report.doubts.size;
   services.dependencies.logger.info("offboarded a client", { client: target.client.name, problems });
   return report.response(target, { isPlan: false, since: wish.since });
+}
+
+/** A gate does not count, since the caller can ask for its approval. */
+function mayOffboard(run: Offboarding, name: string): Promise<boolean> {
+  const query = { path: `sys/offboard/${name}`, operation: "update", sudo: true, pastGates: true } as const;
+  return run.review(
+    async ({ tx }) => run.services.policies.aclOf(tx, run.context.token, "read").check(query).outcome !== "denied",
+  );
 }
 
 /** Runs `end` before `look`, and again if something has gone to the trash meanwhile, which `look` may have missed. */
