@@ -28,7 +28,7 @@ const SYSTEM_TOPICS: readonly (readonly [file: string, title: string, paths: Reg
   [
     "policies",
     "Policies and shares",
-    /^(?:polic|shares|protections|former-shares|capabilities|internal\/ui\/resultant-acl)/,
+    /^(?:polic|share|protection|former-shares|capabilities|internal\/ui\/resultant-acl)/,
   ],
   ["leases", "Leases and wrapped responses", /^(?:leases|renew|revoke|wrapping)/],
   ["access", "Approvals, offboarding and quotas", /^(?:approval|control-group|access|offboard|standing|quotas|mfa)/],

@@ -137,8 +137,8 @@ import { sealStatusPath } from "./seal/seal-status.ts";
 import { setupStatusPath } from "./seal/setup-status.ts";
 import { startRootTokenPath } from "./seal/start-root-token.ts";
 import { unsealPath } from "./seal/unseal.ts";
-import { protectionsPath } from "./shares/protections.ts";
-import { sharesPath } from "./shares/shares.ts";
+import { protectionPlanPath, protectionsPath } from "./shares/protections.ts";
+import { sharePlanPath, sharesPath } from "./shares/shares.ts";
 import { auditTailPath } from "./streams/audit-tail.ts";
 import { eventsSubscribePath } from "./streams/events-subscribe.ts";
 import { leasesWatchPath } from "./streams/leases-watch.ts";
@@ -302,6 +302,8 @@ const NAMESPACE_PATHS = [
   rolloutPaths,
   sharesPath,
   protectionsPath,
+  sharePlanPath,
+  protectionPlanPath,
   formerSharesPath,
   standingPaths,
   unlockUserPath,

@@ -10,6 +10,66 @@ async function open() {
   return { site, ann, bob, may };
 }
 
+/** The lead manages the shares of `shop/`, but writes only its subfolder `dev/`. */
+async function lead() {
+  const { site } = await open();
+  await site.put("shop/dev/db");
+  await site.write("sys/protections/secret/shop/prod", { approvers: ["bob"] });
+  await site.policy("lead", {
+    "sys/shares/secret/shop/*": "read list update delete",
+    "secret/+/shop/*": "read list",
+    "secret/+/shop/dev/*": "create read update patch delete list",
+  });
+  return { site, token: (await site.person("lead", ["lead"])).token };
+}
+
+describe("the plan of a share or a protection", () => {
+  it.each([
+    ["kv share secret/shop ann editor", "a share gives only what the policies of this token allow"],
+    ["kv share -app=token secret/shop web editor", "a share gives only what the policies of this token allow"],
+    ["kv share -app=kubernetes -subject=shop/web secret/shop web viewer", "no auth method for kubernetes"],
+    ["kv share -app=token secret/shop/dev web proposer", "a proposer needs a login"],
+    ["kv protect secret/shop ann", "a share gives only what the policies of this token allow"],
+    ["kv protect -approvals=3 secret/shop/dev ann bob", "3 approvals need that many approvers"],
+    ["kv unprotect -approval-reason=why secret/shop/prod", "a share gives only what the policies of this token allow"],
+  ])("is refused like its run: %s", async (line, reason) => {
+    const { site, token } = await lead();
+    const planned = await site.run({ line: `${line} -plan`, token });
+    expect(planned).toMatchObject({ code: 1, out: "", err: expect.stringContaining(reason) });
+    const run = await site.run({ line, token });
+    expect([run.code, run.err]).toEqual([2, expect.stringContaining(reason)]);
+  });
+
+  it.each([
+    "kv share secret/shop/dev ann editor",
+    "kv share -app=token secret/shop/dev web viewer",
+    "kv share -app=approle secret/shop/dev web viewer",
+    "kv protect secret/shop/dev ann",
+    "kv unshare secret/shop/dev bob",
+  ])("passes, writes no row and shows no credential: %s", async (line) => {
+    const { site, token } = await lead();
+    await site.fill({ "sys/auth/approle": { type: "approle" }, "sys/shares/secret/shop/dev/viewer:bob": {} });
+    const before = await site.node.store.rows();
+    const planned = await site.run({ line: `${line} -plan`, token });
+    expect([planned.code, planned.err]).toEqual([0, expect.not.stringContaining("refused")]);
+    expect(await site.node.store.rows()).toEqual(before);
+    expect((await site.run({ line, token })).code).toBe(0);
+  });
+
+  it("answers with the refusal alone, and counts the sudo of the planned path", async () => {
+    const { site, token } = await lead();
+    const ask = (name: string, body = {}) => site.call("update", `sys/share-plan/secret/${name}`, { token, body });
+    const issued = await ask("shop/dev/viewer:application:web", { credential: "token" });
+    expect(issued).toMatchObject({ data: { refusal: "" } });
+    expect(JSON.stringify(issued)).not.toMatch(/"auth":\{|hvs\./);
+    expect(await ask("other/viewer:nobody")).toMatchObject({
+      data: { refusal: expect.stringMatching(/may not write sys\/shares\/secret\/other\/viewer:nobody$/) },
+    });
+    await site.policy("lead", { "sys/shares/secret/shop/*": "list update sudo" });
+    expect(await ask("shop/editor:ann")).toMatchObject({ data: { refusal: "" } });
+  });
+});
+
 describe("kv share", () => {
   it("plans a share, makes it, and lists who has access", async () => {
     const { site, ann, bob, may } = await open();

@@ -37,9 +37,9 @@ const WITHOUT_OBJECT: readonly RegExp[] = [
   // The sample's name is taken by an entity.
   /^identity\/invitation\//,
   // The name has a mount, a role and a holder. `sharing/lead.test.ts` tries its spellings.
-  /^sys\/shares\//,
+  /^sys\/share(?:s|-plan)\//,
   // The name is a folder of a mount, which has one spelling.
-  /^sys\/protections\//,
+  /^sys\/protection(?:s|-plan)\//,
   // This route only explains the paths of version 2.
   /^kv2\/\*path$/,
 ];

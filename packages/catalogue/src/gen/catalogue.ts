@@ -207,6 +207,8 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"rollouts/resume","operations":["update"],"effects":{"update":{"class":"setting"}}},
     {"pattern":"shares/*path","operations":["read","list","update","delete"],"object":{"noun":"share","list":"shares/*path","computed":["folder","role","holder","created_by","end_time"]},"effects":{"update":{"class":"access"},"delete":{"class":"access"}},"withoutTrash":"It ends access on purpose. Sharing the folder again gives the same."},
     {"pattern":"protections/*path","operations":["read","list","update","delete"],"asksPolicies":true,"object":{"noun":"protection","list":"protections/*path"},"effects":{"update":{"class":"access"},"delete":{"class":"access"}},"openSettings":[{"name":"direct_writers","risk":"The policies that could write this protected folder before the upgrade still write it without approval.","advice":"The command names them. Take out all but those of programs, such as a pipeline: the holders of the others then ask for approval.","when":[{"direct_unreviewed":true}],"mends":[{"set":{"direct":{"from":"direct"}}}],"vault":{"when":[]}}],"withoutTrash":"Its approvers have agreed to its end. Protecting the folder again gives the same."},
+    {"pattern":"share-plan/*path","operations":["update"]},
+    {"pattern":"protection-plan/*path","operations":["update"]},
     {"pattern":"former-shares/*name","operations":["list","update","delete"],"effects":{"update":{"class":"access"},"delete":{"class":"access"}},"withoutTrash":"It ends access on purpose. Share the folder again."},
     {"pattern":"standing","operations":["read"]},
     {"pattern":"standing/stop","operations":["update"],"effects":{"update":{"class":"lock"}}},

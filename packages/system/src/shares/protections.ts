@@ -4,12 +4,14 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { pathOfFolder, protectionAt, type SharedFolder } from "@strongroom/core/shares";
 import { type Change, type Fields, listResponse, type OpenSetting, type Operation, refused } from "@strongroom/logical";
 import type { ReviewServices } from "../access/review.ts";
+import { planned } from "../batch/batch-plan.ts";
 import { currentWriter } from "./direct-writers.ts";
 import { touchesOfShare } from "./giver.ts";
 import { approversAt, approversPath, isWeakening, type ProtectionWish } from "./protection-change.ts";
 import { endProtection, putProtection } from "./put-protection.ts";
 import { currentHolder, type Scope } from "./share-holders.ts";
 import { folderAt, foldersBelow } from "./share-list.ts";
+import { ANSWER, ENDS, PLAN, passesRule } from "./share-plans.ts";
 
 const FIELDS = {
   path: { type: "string", description: "The folder with its mount, such as secret/shop/prod.", default: "" },
@@ -31,6 +33,8 @@ const FIELDS = {
     description: "True while the direct writers are those that an upgrade has named. A write of direct clears it.",
   },
 } as const;
+
+type Given = Pick<Fields<typeof FIELDS>, "get">;
 
 const UNREVIEWED: OpenSetting = {
   name: "direct_writers",
@@ -94,8 +98,7 @@ export function protectionsPath(services: ReviewServices): SystemPath {
       update: {
         summary: "Protect a folder, or change what is given.",
         async handler(context, fields) {
-          const wish = { ...wishOf(fields), isUnreviewed: fields.get("direct_unreviewed") };
-          await putProtection(services, context, requireFolder(scopeOf(context), fields), wish);
+          await writeProtection(services, context, fields);
           return { kind: "empty" };
         },
       },
@@ -114,7 +117,37 @@ export function protectionsPath(services: ReviewServices): SystemPath {
   });
 }
 
-function changesOf(scope: Scope, fields: Fields<typeof FIELDS>, operation: Operation): readonly Change[] {
+export function protectionPlanPath(services: ReviewServices): SystemPath {
+  return defineSystemPath({
+    ...PLAN,
+    pattern: "protection-plan/*path",
+    names: { path: withoutTrailingSlash },
+    fields: { ...FIELDS, ends: ENDS },
+    operations: {
+      update: {
+        summary: "Make the checks of a protection, and write nothing.",
+        handler: (context, fields) =>
+          planned(context, async () => {
+            const ends = fields.get("ends");
+            const place = requireFolder({ services, tx: context.transaction }, fields);
+            if (!passesRule(services, context, approversPath(place), { ends })) return {};
+            await (ends ? endProtection(services, context, place) : writeProtection(services, context, fields));
+            return {};
+          }),
+      },
+    },
+    synopsis: "The plan of a request to sys/protections/.",
+    description: ANSWER,
+  });
+}
+
+/** Throws `LogicalError`. */
+function writeProtection(services: ReviewServices, context: SystemContext, fields: Given): Promise<void> {
+  const wish = { ...wishOf(fields), isUnreviewed: fields.get("direct_unreviewed") };
+  return putProtection(services, context, requireFolder({ services, tx: context.transaction }, fields), wish);
+}
+
+function changesOf(scope: Scope, fields: Given, operation: Operation): readonly Change[] {
   const place = folderAt(scope, fields.get("path"));
   if (place === undefined || (operation !== "delete" && !isWeakening(scope, place, wishOf(fields)))) return [];
   return [{ name: pathOfFolder(place), ends: "own", by: [{ operation, path: approversPath(place) }] }];
@@ -132,14 +165,14 @@ function protectionBody(scope: Scope, place: SharedFolder): JsonMembers | undefi
   };
 }
 
-function requireFolder(scope: Scope, fields: Fields<typeof FIELDS>): SharedFolder {
+function requireFolder(scope: Scope, fields: Given): SharedFolder {
   const place = folderAt(scope, fields.get("path"));
   if (place === undefined)
     throw refused("the path must be a folder of a KV engine, as sys/protections/secret/prod has");
   return place;
 }
 
-function wishOf(fields: Fields<typeof FIELDS>): ProtectionWish {
+function wishOf(fields: Given): ProtectionWish {
   return { approvers: fields.get("approvers"), approvals: fields.get("approvals"), direct: fields.get("direct") };
 }
 

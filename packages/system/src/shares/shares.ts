@@ -12,6 +12,7 @@ import {
   withWarnings,
 } from "@strongroom/logical";
 import type { ReviewServices } from "../access/review.ts";
+import { planned } from "../batch/batch-plan.ts";
 import { expiryOf, SETTING_FIELDS } from "../policies/policy-settings.ts";
 import { applicationShares, connectApplication, endApplication } from "./application.ts";
 import { type CredentialWish, credentialTouch } from "./application-credential.ts";
@@ -23,11 +24,12 @@ import { putShare } from "./put-share.ts";
 import { approverConditions } from "./share-conditions.ts";
 import { type CurrentHolder, type Scope, searchHolder } from "./share-holders.ts";
 import { folderAt, holderBody, shareBody, shareList } from "./share-list.ts";
+import { ANSWER, ENDS, PLAN, passesRule } from "./share-plans.ts";
 import { unprotectedInputs } from "./unprotected-inputs.ts";
 
 const CREDENTIALS = ["token", "approle", "kubernetes", "github", "gitlab"] as const;
 
-const FIELDS = {
+const SHARE_FIELDS = {
   path: {
     type: "string",
     description:
@@ -63,6 +65,12 @@ const FIELDS = {
       "Who may log in: NAMESPACE/ACCOUNT for kubernetes, REPOSITORY_ID[@BRANCH] for github, PROJECT_ID for gitlab.",
     default: "",
   },
+} as const;
+
+type WriteFields = Pick<Fields<typeof SHARE_FIELDS>, "get" | "has">;
+
+const FIELDS = {
+  ...SHARE_FIELDS,
   find: {
     type: "string",
     description:
@@ -123,32 +131,11 @@ export function sharesPath(services: ReviewServices): SystemPath {
       },
       update: {
         summary: "Share a folder, or name an approver of its changes.",
-        handler: (context, fields) => {
-          const named = requireNamed(scopeOf(context), fields.get("path"));
-          if (fields.get("credential") !== "") {
-            if (fields.has("expiration")) throw invalidField("a credential takes ttl, and no expiration");
-            return connectApplication(services, context, named, credentialOf(fields));
-          }
-          return putShare(services, context, named, {
-            askedMs: expiryOf(fields, context.nowMs, "share")?.atMs,
-            endText: fields.get("expiration")?.asString(),
-            merges: fields.get("merge"),
-          });
-        },
+        handler: (context, fields) => writeShare(services, context, fields),
       },
       delete: {
         summary: "End a share.",
-        handler: async (context, fields) => {
-          const given = requireNamed(scopeOf(context), fields.get("path"));
-          const ofApplication = await applicationShares(scopeOf(context), given);
-          const warnings: string[] = [];
-          for (const named of ofApplication.length > 0 ? ofApplication : [given]) {
-            const holder = await deleteShare(services, context, named);
-            if (holder === undefined) warnings.push(noHolder(named));
-            else if (named !== given) warnings.push(...(await endApplication(services, context, holder.id)));
-          }
-          return withWarnings({ kind: "empty" }, warnings);
-        },
+        handler: (context, fields) => endShare(services, context, fields),
       },
     },
     synopsis: "The shares of the folders of KV engines.",
@@ -157,6 +144,67 @@ export function sharesPath(services: ReviewServices): SystemPath {
       "that hold a policy. The client's own policies must allow what it gives; with sudo on this path, it can also give capabilities that it lacks. " +
       "A delete for application:NAME also ends the credentials of an application without other shares.",
   });
+}
+
+export function sharePlanPath(services: ReviewServices): SystemPath {
+  return defineSystemPath({
+    ...PLAN,
+    pattern: "share-plan/*path",
+    fields: { ...SHARE_FIELDS, ends: ENDS },
+    operations: {
+      update: {
+        summary: "Make the checks of a share, and write nothing.",
+        handler: (context, fields) =>
+          planned(context, async () => {
+            const ends = fields.get("ends");
+            if (!passesRule(services, context, `sys/shares/${fields.get("path")}`, { ends })) return {};
+            await (ends
+              ? endShare(services, context, fields)
+              : writeShare(services, context, fields, { isPlan: true }));
+            return {};
+          }),
+      },
+    },
+    synopsis: "The plan of a request to sys/shares/.",
+    description: ANSWER,
+  });
+}
+
+/** A plan issues no token. Throws `LogicalError`. */
+function writeShare(
+  services: ReviewServices,
+  context: SystemContext,
+  fields: WriteFields,
+  options?: { readonly isPlan: true },
+): Promise<LogicalResponse> {
+  const named = requireNamed({ services, tx: context.transaction }, fields.get("path"));
+  if (fields.get("credential") !== "") {
+    if (fields.has("expiration")) throw invalidField("a credential takes ttl, and no expiration");
+    return connectApplication(services, context, named, { ...credentialOf(fields), ...options });
+  }
+  return putShare(services, context, named, {
+    askedMs: expiryOf(fields, context.nowMs, "share")?.atMs,
+    endText: fields.get("expiration")?.asString(),
+    merges: fields.get("merge"),
+  });
+}
+
+/** Throws `LogicalError`. */
+async function endShare(
+  services: ReviewServices,
+  context: SystemContext,
+  fields: WriteFields,
+): Promise<LogicalResponse> {
+  const scope = { services, tx: context.transaction };
+  const given = requireNamed(scope, fields.get("path"));
+  const ofApplication = await applicationShares(scope, given);
+  const warnings: string[] = [];
+  for (const named of ofApplication.length > 0 ? ofApplication : [given]) {
+    const holder = await deleteShare(services, context, named);
+    if (holder === undefined) warnings.push(noHolder(named));
+    else if (named !== given) warnings.push(...(await endApplication(services, context, holder.id)));
+  }
+  return withWarnings({ kind: "empty" }, warnings);
 }
 
 /** Returns the holder, if the name has one. */
@@ -228,7 +276,7 @@ async function sharedGroupsOf(
 }
 
 /** Throws `LogicalError`. */
-function credentialOf(fields: Fields<typeof FIELDS>): CredentialWish {
+function credentialOf(fields: WriteFields): CredentialWish {
   const kind = fields.get("credential");
   if (!isChoice(FIELDS.credential, kind)) throw invalidField(`credential must be one of ${CREDENTIALS.join(", ")}`);
   const subject = fields.get("subject");

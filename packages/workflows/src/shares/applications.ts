@@ -3,6 +3,7 @@ import { type Api, hasCapability, list, orDenied, requireRights, SharingError, w
 import { type Folder, listPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
 import { loginMounts } from "./recipients.ts";
+import { rehearseShare } from "./rehearsal.ts";
 import { described, listShareable, type Outcome, type StoredShare } from "./share.ts";
 import type { Wish } from "./share-folder.ts";
 import { shellWord } from "./shell-word.ts";
@@ -79,13 +80,14 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
     method === "token" ? `Create the token ${tokenName(name)}` : `Give ${name} a role in auth/${mount}/`,
   ];
   const path = `sys/shares/${folder.path}${role}:application:${name}`;
+  const body = { credential: method, ...(method !== "token" && { auth_path: mount }), subject, ttl: ttlSeconds ?? 0 };
   if (wish.plans) {
-    await requireRights(api, [{ path, capability: "write" }]);
+    // The server cannot try a role of an auth method that does not exist yet.
+    await (enables ? requireRights(api, [{ path, capability: "write" }]) : rehearseShare(api, path, body));
     return { steps, notes, credential: {}, command: "", ttlSeconds };
   }
   if (enables) await write(api, `sys/auth/${mount}`, { type: METHODS[method].type });
   notes.push(...(await subfolderNotes(api, folder)));
-  const body = { credential: method, ...(method !== "token" && { auth_path: mount }), subject, ttl: ttlSeconds ?? 0 };
   const reply = await write<Issued>(api, path, body);
   const { role: login = name, role_id, secret_id, ttl = 0 } = reply.data ?? {};
   const credential = {

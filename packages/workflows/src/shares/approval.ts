@@ -3,7 +3,7 @@ import { type Api, hasCapability, orDenied, read, SharingError } from "../api.ts
 import { membersOf } from "./directory.ts";
 import { type Folder, valuesPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
-import { directWriters, sendProtection } from "./protection.ts";
+import { directWriters, rehearseProtection, sendProtection } from "./protection.ts";
 import { requireHolder } from "./recipients.ts";
 import {
   listShareable,
@@ -76,9 +76,8 @@ export async function requireApproval(api: Api, wish: ProtectionWish): Promise<O
   ];
   if (protections === undefined) return await nameOneByOne(api, wish, steps, notes);
   const names = given.length > 0 ? given.map(({ key }) => key) : undefined;
-  // The right to a protection is that to the shares of its approvers.
-  if (wish.plans) await run(steps, wish);
-  else await sendProtection(api, folder, { approvers: names, approvals: wish.approvals, direct });
+  const change = { approvers: names, approvals: wish.approvals, direct };
+  await (wish.plans ? rehearseProtection : sendProtection)(api, folder, change);
   return { steps: [...steps.map(({ text }) => text), ...texts], notes };
 }
 
@@ -88,8 +87,8 @@ export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
   const ending = approversAt(shares, path);
   const notes = await folderNotes(api, wish.folder, ending);
   const steps = ending.map((each) => removal(api, each));
-  if (protections === undefined || wish.plans) return await run(steps, wish, notes);
-  if (ending.length > 0) await sendProtection(api, path);
+  if (protections === undefined) return await run(steps, wish, notes);
+  if (ending.length > 0) await (wish.plans ? rehearseProtection : sendProtection)(api, path);
   return { steps: steps.map(({ text }) => text), notes };
 }
 

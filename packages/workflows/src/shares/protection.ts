@@ -1,5 +1,6 @@
 /** The protection of a folder as one object, and the request that changes it. */
 import { type Api, remove, write } from "../api.ts";
+import { rehearse } from "./rehearsal.ts";
 import { named, type Protection, type Recipient, recipientOf } from "./share.ts";
 
 export interface ProtectionChange {
@@ -26,6 +27,11 @@ export function directLine(protection: Protection): string {
 export async function sendProtection(api: Api, folder: string, change?: ProtectionChange): Promise<void> {
   const path = `sys/protections/${folder.slice(0, -1)}`;
   await (change === undefined ? remove(api, path) : write(api, path, change));
+}
+
+/** Works like `rehearse`, for the request of `sendProtection`. */
+export async function rehearseProtection(api: Api, folder: string, change?: ProtectionChange): Promise<void> {
+  await rehearse(api, "sys/protections/", folder.slice(0, -1), change);
 }
 
 /** A pass of a protection, as `sys/approvals` tells its approvers. */

@@ -1,5 +1,6 @@
 /** The shares that the server keeps, and the steps that change them. */
-import { type Api, remove, requireRights, SharingError, write } from "../api.ts";
+import { type Api, remove, SharingError, write } from "../api.ts";
+import { rehearseShare } from "./rehearsal.ts";
 
 export const ROLES = ["viewer", "proposer", "editor"] as const;
 
@@ -151,7 +152,7 @@ export function writing(
 ): Step {
   return {
     text: `Add ${described(share)}`,
-    check: () => requireRights(api, [{ path: pathOf(share), capability: "write" }]),
+    check: () => rehearseShare(api, pathOf(share), end),
     run: async () => (await write(api, pathOf(share), end)).warnings,
   };
 }
@@ -159,7 +160,7 @@ export function writing(
 export function removal(api: Api, share: Share): Step {
   return {
     text: `Remove ${described(share)}`,
-    check: () => requireRights(api, [{ path: pathOf(share), capability: "delete" }]),
+    check: () => rehearseShare(api, pathOf(share)),
     run: () => remove(api, pathOf(share)),
   };
 }
