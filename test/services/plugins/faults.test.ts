@@ -120,6 +120,32 @@ describe("a plugin with a fault", { timeout: SERVICE_START_MS }, () => {
     expect(await processOf("hung")).not.toBe(pid);
   });
 
+  it("revokes its lease in a new process if its mount is disabled while it is frozen", async () => {
+    await enable("frozen");
+    const pid = await processOf("frozen");
+    const { username } = await ask("GET", "frozen/creds/app");
+    process.kill(pid, "SIGSTOP");
+    await ask("DELETE", "sys/mounts/frozen");
+    expect(eventsOf("frozen")).toContain(`revoke ${username}`);
+    expect(await ask("GET", "sys/mounts")).not.toHaveProperty(["frozen/"]);
+    expect(isRunning(pid)).toBe(false);
+  });
+
+  it("keeps its mount while it cannot start to revoke a lease, and says to repeat the request, which then works", async () => {
+    await enable("broken");
+    await processOf("broken");
+    const { username } = await ask("GET", "broken/creds/app");
+    const register = (...args: string[]) =>
+      ask("PUT", "sys/plugins/catalog/secret/broken", { command: "test-plugin", sha256, args });
+    await register("-setup=error");
+    await waitFor(async () => (await call("GET", "broken/status")).status >= 500);
+    expect(errorOf(await call("DELETE", "sys/mounts/broken"))).toMatch(/The mount stays enabled.*repeat the request/);
+    await register(`-journal=${journalOf("broken")}`);
+    await processOf("broken");
+    await ask("DELETE", "sys/mounts/broken");
+    expect(eventsOf("broken")).toContain(`revoke ${username}`);
+  });
+
   it("answers while it floods its log, of which the node keeps only a part", async () => {
     await enable("loud");
     await processOf("loud");

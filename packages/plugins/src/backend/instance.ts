@@ -16,6 +16,8 @@ import type { ProcessShare } from "./process-pool.ts";
 import { Session } from "./session.ts";
 
 const PAUSE = { minMs: 250, maxMs: MINUTE_MS };
+/** How long a revocation waits for the next process. The pauses of a plugin that fails again and again are longer. */
+const RESTART_WAIT_MS = 5000;
 
 /** Only these run the handlers in which a plugin takes its locks. */
 const SHOWS_LIFE: ReadonlySet<PluginCall["kind"]> = new Set(["request", "renew", "revoke", "renew-login"]);
@@ -32,6 +34,8 @@ export class Instance implements PluginInstance {
   readonly #hangs = new HangCount();
   #state: State;
   #life: Promise<void> = Promise.resolve();
+  /** Resolves when the next setup after the end of a process has succeeded, or the instance has ended. */
+  #restart = Promise.withResolvers<void>();
 
   constructor(name: string, share: ProcessShare, mount: PluginMount, runtime: PluginRuntime) {
     this.#name = name;
@@ -53,7 +57,27 @@ export class Instance implements PluginInstance {
     }
   }
 
+  /** A revocation is safe to repeat. So if its process crashes or is killed, the next one gets it, while its client still waits. */
   async call(call: PluginCall, timeoutMs: number): Promise<PluginAnswer> {
+    if (call.kind !== "revoke") return this.#callOnce(call, timeoutMs);
+    const { clock, timers } = this.#runtime.parts;
+    const [{ session }, restart, endMs] = [this.#state, this.#restart.promise, clock.monotonicMs() + timeoutMs];
+    const answer = await this.#callOnce(call, timeoutMs);
+    if (answer.kind !== "error" || session?.process.isRunning !== false) return answer;
+    const late = Promise.withResolvers<void>();
+    const cancel = timers.after(Math.max(0, Math.min(RESTART_WAIT_MS, endMs - clock.monotonicMs())), late.resolve);
+    await Promise.race([restart, late.promise]).finally(cancel);
+    const leftMs = endMs - clock.monotonicMs();
+    return leftMs < 1 || this.#state.session?.process.isRunning !== true ? answer : this.#callOnce(call, leftMs);
+  }
+
+  end(): Promise<void> {
+    this.#state = { reason: `the plugin ${this.#name} no longer serves this mount here` };
+    this.#ending.abort(new LogicalError("external_error", this.#state.reason));
+    return this.#life;
+  }
+
+  async #callOnce(call: PluginCall, timeoutMs: number): Promise<PluginAnswer> {
     const state = this.#state;
     if (state.session === undefined) return notRunning(state.reason);
     const { mark } = this.#hangs;
@@ -69,12 +93,6 @@ export class Instance implements PluginInstance {
       if (this.#hangs.isHang(error, mark)) state.session.process.kill("its calls do not return");
       return this.#failureOf(error);
     }
-  }
-
-  end(): Promise<void> {
-    this.#state = { reason: `the plugin ${this.#name} no longer serves this mount here` };
-    this.#ending.abort(new LogicalError("external_error", this.#state.reason));
-    return this.#life;
   }
 
   async #open(): Promise<Session> {
@@ -111,6 +129,8 @@ export class Instance implements PluginInstance {
       // The next setup must read what the last one has written.
       await session.close();
       session = await this.#reopen();
+      this.#restart.resolve();
+      this.#restart = Promise.withResolvers();
     }
   }
 
