@@ -322,7 +322,10 @@ describe("a held change", () => {
     const shown = await site.run({ line: `approvals show ${id}`, token: bob });
     const undo = /^Undo with +strongroom kv revert (.+)$/m.exec(shown.out)?.[1];
     const planned = await site.run({ line: `kv revert -plan ${undo}`, token: ann });
-    expect(planned, planned.err).toMatchObject({ code: 0, out: expect.stringMatching(/secret\/prod\/db .*secret\/prod\/mail /s) });
+    expect(planned, planned.err).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/secret\/prod\/db .*secret\/prod\/mail /s),
+    });
   });
 
   it("is not approved at a terminal without a yes", async () => {

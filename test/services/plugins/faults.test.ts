@@ -126,7 +126,7 @@ describe("a plugin with a fault", { timeout: SERVICE_START_MS }, () => {
     const { username } = await ask("GET", "frozen/creds/app");
     process.kill(pid, "SIGSTOP");
     await ask("DELETE", "sys/mounts/frozen");
-    expect(eventsOf("frozen")).toContain(`revoke ${username}`);
+    expect(eventsOf("frozen")).toContain(`revoke ${String(username)}`);
     expect(await ask("GET", "sys/mounts")).not.toHaveProperty(["frozen/"]);
     expect(isRunning(pid)).toBe(false);
   });
@@ -143,7 +143,7 @@ describe("a plugin with a fault", { timeout: SERVICE_START_MS }, () => {
     await register(`-journal=${journalOf("broken")}`);
     await processOf("broken");
     await ask("DELETE", "sys/mounts/broken");
-    expect(eventsOf("broken")).toContain(`revoke ${username}`);
+    expect(eventsOf("broken")).toContain(`revoke ${String(username)}`);
   });
 
   it("answers while it floods its log, of which the node keeps only a part", async () => {

@@ -27,7 +27,7 @@ describe("the plan of a change", () => {
   const plan = (secrets: unknown) => world.callAs("ann", "update", "sys/change-plan", { body: { secrets } });
   const planned = () =>
     records().flatMap(({ type, request: { via, operation, path } }) =>
-      type === "response" && via === "sys/change-plan" ? `${operation} ${path}` : [],
+      type === "response" && via === "sys/change-plan" ? [operation, path].join(" ") : [],
     );
 
   it("is audited once for each secret, whether it passes, waits at a gate or finds a conflict", async () => {
