@@ -4,8 +4,8 @@ import { defineSystemPath, type SystemBackend, type SystemPath, targetOf } from 
 import { type FieldSchemas, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { clusterVersionOf, VERSION_OF } from "@strongroom/storage";
-import { planned } from "../batch/batch-plan.ts";
 import { MAX_WRITES, requireBatchClient } from "../batch/batch-write.ts";
+import { planned } from "../common/planned.ts";
 import { editsOf } from "./change-body.ts";
 import { conflictsOf, type PlannedSecret, planChange, seenOf } from "./change-plan.ts";
 import { requireApproved, requireRequest } from "./checks.ts";

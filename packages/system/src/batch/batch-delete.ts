@@ -2,7 +2,7 @@
 
 import { type BatchWrite, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, type JsonNode } from "@strongroom/logical";
-import { planned } from "./batch-plan.ts";
+import { planned } from "../common/planned.ts";
 import { checkWritePath, emptyBody, MAX_WRITES, requireBatchClient, resultOf } from "./batch-write.ts";
 
 export function batchDeletePath(): SystemPath {

@@ -4,7 +4,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { pathOfFolder, protectionAt, type SharedFolder } from "@strongroom/core/shares";
 import { type Change, type Fields, listResponse, type OpenSetting, type Operation, refused } from "@strongroom/logical";
 import type { ReviewServices } from "../access/review.ts";
-import { planned } from "../batch/batch-plan.ts";
+import { planned } from "../common/planned.ts";
 import { currentWriter } from "./direct-writers.ts";
 import { touchesOfShare } from "./giver.ts";
 import { approversAt, approversPath, isWeakening, type ProtectionWish } from "./protection-change.ts";

@@ -12,7 +12,7 @@ import {
   withWarnings,
 } from "@strongroom/logical";
 import type { ReviewServices } from "../access/review.ts";
-import { planned } from "../batch/batch-plan.ts";
+import { planned } from "../common/planned.ts";
 import { expiryOf, SETTING_FIELDS } from "../policies/policy-settings.ts";
 import { applicationShares, connectApplication, endApplication } from "./application.ts";
 import { type CredentialWish, credentialTouch } from "./application-credential.ts";

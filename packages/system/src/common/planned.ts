@@ -1,4 +1,4 @@
-/** The response to the plan of a batch. A refusal is its data, so that a client can tell it from a server without plans. */
+/** The response to the plan of a write. A refusal is its data, so that a client can tell it from a server without plans. */
 import type { SystemContext } from "@strongroom/core/endpoint";
 import { type JsonMembers, PermissionDeniedError, plainMessage } from "@strongroom/core/request";
 import { LogicalError, type LogicalResponse } from "@strongroom/logical";
