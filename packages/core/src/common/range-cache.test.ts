@@ -138,6 +138,25 @@ describe("RangeCache", () => {
     expect(counts).toEqual([20, 20, 0]);
   });
 
+  it("reads a range once for all walks of a snapshot that a write has overtaken", async () => {
+    const { reads, source, write, walk, newest } = world();
+    for (let name = 0; name < 20; name++) await write(0, name, 1);
+    const overtaken = newest();
+    await write(0, 7, 2);
+    for (let round = 0; round < 3; round++) expect(await walk(source(overtaken, 0))).toContain("7=1");
+    expect(reads.count).toBe(20);
+    expect(await walk(source(newest(), 0))).toContain("7=2");
+  });
+
+  it("keeps nothing of a snapshot from before a change of everything", async () => {
+    const { cache, reads, source, write, walk, newest } = world();
+    await write(0, 0, 1);
+    const earlier = newest();
+    cache.onInvalidation({ type: "all", index: earlier.appliedIndex + 1 });
+    for (let round = 0; round < 2; round++) await walk(source(earlier, 0));
+    expect(reads.count).toBe(2);
+  });
+
   it("keeps nothing of a range that exceeds its limit, or of a transaction's own writes", async () => {
     const { store, reads, source, write, walk, newest } = world(1000);
     for (let name = 0; name < 20; name++) await write(0, name, 1);

@@ -55,6 +55,8 @@ export class RangeCache<T> {
   /** The rows that running walks have collected for the cache. */
   #collectedBytes = 0;
   #reportedIndex = 0;
+  /** The index of the last change of everything. */
+  #clearedIndex = 0;
 
   /** A range that exceeds `maxBytes` by itself is read at each walk. */
   constructor(maxBytes: number) {
@@ -76,6 +78,7 @@ export class RangeCache<T> {
   /** After a change of everything no value stays in memory, since its key may have been wiped. */
   onInvalidation(event: Invalidation): void {
     if (event.index > this.#reportedIndex) this.#reportedIndex = event.index;
+    if (event.type === "all") this.#clearedIndex = this.#reportedIndex;
     if (this.#entries.size === 0) return;
     if (event.type === "all") for (const id of this.#entries.keys()) this.#drop(id);
     else for (const key of event.keys) this.#mark(key, event.index);
@@ -97,6 +100,8 @@ export class RangeCache<T> {
     const { tx, basis, readOne } = source;
     const { content } = entry;
     if (content === undefined || content.basis !== basis || content.index > tx.appliedIndex) return undefined;
+    // A write between the snapshot and the first walk has no mark. The rows then serve only further walks of that snapshot.
+    if (content.index < entry.markedAfter) return content.index === tx.appliedIndex ? content.rows : undefined;
     if (entry.marks.size === 0) return content.rows;
     if (readOne === undefined) return undefined;
     const changed = new Map<string, RangeRow<T> | undefined>();
@@ -136,9 +141,8 @@ export class RangeCache<T> {
 
   #keep(entry: Entry<T>, { tx, prefix, basis }: RangeSource<T>, rows: readonly RangeRow<T>[]): void {
     const index = tx.appliedIndex;
-    // The marks must cover every write after the snapshot.
-    const coveredAfter = entry.content?.index ?? entry.markedAfter;
-    if (this.#entries.get(mapKey(prefix)) !== entry || index < coveredAfter) return;
+    const isOutdated = index < Math.max(entry.content?.index ?? 0, this.#clearedIndex);
+    if (this.#entries.get(mapKey(prefix)) !== entry || isOutdated) return;
     const bytes = bytesOf(rows);
     this.#bytes += bytes - (entry.content?.bytes ?? 0);
     entry.content = { index, basis, rows, bytes };
