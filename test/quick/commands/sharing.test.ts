@@ -62,8 +62,8 @@ describe("the plan of a share or a protection", () => {
     const issued = await ask("shop/dev/viewer:application:web", { credential: "token" });
     expect(issued).toMatchObject({ data: { refusal: "" } });
     expect(JSON.stringify(issued)).not.toMatch(/"auth":\{|hvs\./);
-    expect(await ask("other/viewer:nobody")).toMatchObject({
-      data: { refusal: expect.stringMatching(/may not write sys\/shares\/secret\/other\/viewer:nobody$/) },
+    expect(await ask("other/viewer:unknown-user")).toMatchObject({
+      data: { refusal: expect.stringMatching(/may not write sys\/shares\/secret\/other\/viewer:unknown-user$/) },
     });
     await site.policy("lead", { "sys/shares/secret/shop/*": "list update sudo" });
     expect(await ask("shop/editor:ann")).toMatchObject({ data: { refusal: "" } });
