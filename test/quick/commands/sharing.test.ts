@@ -41,6 +41,25 @@ describe("the plan of a share or a protection", () => {
   });
 
   it.each([
+    ["kv share -app=token secret/shop/dev web viewer", "sys/shares/*", "denied_parameters = { credential = [] }"],
+    ["kv share secret/shop/dev ann viewer", "sys/shares/*", 'allowed_parameters = { ttl = [3600], "*" = [] }'],
+    ["kv protect secret/shop/dev ann", "sys/protections/*", "denied_parameters = { approvers = [] }"],
+    ["kv protect secret/shop/dev ann", "sys/protections/secret/shop/dev", 'policy = "deny"'],
+  ])("is refused like its run: %s, if %s has %s", async (line, path, limit) => {
+    const { site } = await open();
+    const rules = { "secret/*": "", "sys/shares/*": "", [path]: limit };
+    const capabilities = 'capabilities = ["create", "read", "update", "patch", "delete", "list"]';
+    const policy = Object.entries(rules).map(([name, more]) => `path "${name}" {\n${capabilities}\n${more}\n}\n`);
+    await site.policy("lead", policy.join(""));
+    const { token } = await site.person("lead", ["lead"]);
+    const planned = await site.run({ line: `${line} -plan`, token });
+    expect(planned).toMatchObject({ code: 1, out: "", err: expect.stringContaining("this token may not write sys/") });
+    expect(await site.run({ line, token })).toMatchObject({ code: 2, err: expect.stringContaining("denied") });
+    const allowed = await site.run({ line: "kv share -for=1h secret/shop/dev bob viewer -plan", token });
+    expect(allowed.code).toBe(0);
+  });
+
+  it.each([
     "kv share secret/shop/dev ann editor",
     "kv share -app=token secret/shop/dev web viewer",
     "kv share -app=approle secret/shop/dev web viewer",

@@ -92,7 +92,8 @@ export function passesWithoutRule(target: Target | undefined, { operation }: Acl
   return lacksRule(decision) && (open === true || (open === "writes" && WRITES.some((each) => each === operation)));
 }
 
-function lacksRule({ reason }: Decision): boolean {
+/** True if no rule grants the request, and none denies it. */
+export function lacksRule({ reason }: Decision): boolean {
   return reason.type === "no-rule" || reason.type === "missing-capability";
 }
 

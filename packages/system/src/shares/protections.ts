@@ -126,11 +126,13 @@ export function protectionPlanPath(services: ReviewServices): SystemPath {
     operations: {
       update: {
         summary: "Make the checks of a protection, and write nothing.",
-        handler: (context, fields) =>
+        handler: (context, fields, { body }) =>
           planned(context, async () => {
             const ends = fields.get("ends");
             const place = requireFolder({ services, tx: context.transaction }, fields);
-            if (!passesRule(services, context, approversPath(place), { ends })) return {};
+            const request = { path: `sys/protections/${fields.get("path")}`, fields: FIELDS, ends, body };
+            if (!passesRule(services, context, { ...request, needsNoRule: true })) return {};
+            if (!passesRule(services, context, { ...request, path: approversPath(place) })) return {};
             await (ends ? endProtection(services, context, place) : writeProtection(services, context, fields));
             return {};
           }),

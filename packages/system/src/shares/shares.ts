@@ -154,10 +154,11 @@ export function sharePlanPath(services: ReviewServices): SystemPath {
     operations: {
       update: {
         summary: "Make the checks of a share, and write nothing.",
-        handler: (context, fields) =>
+        handler: (context, fields, { body }) =>
           planned(context, async () => {
             const ends = fields.get("ends");
-            if (!passesRule(services, context, `sys/shares/${fields.get("path")}`, { ends })) return {};
+            const path = `sys/shares/${fields.get("path")}`;
+            if (!passesRule(services, context, { path, fields: SHARE_FIELDS, ends, body })) return {};
             await (ends
               ? endShare(services, context, fields)
               : writeShare(services, context, fields, { isPlan: true }));
