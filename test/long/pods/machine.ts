@@ -115,7 +115,8 @@ export class Machine {
       Cmd: JSON.parse(setting("CMD")),
     };
     const root = join(this.folder, "image-root");
-    await run(join(checkout, "packaging/container/root.sh"), [checkout, root], { env: this.#environment });
+    // The scripts of earlier releases miss libraries outside the system's folder.
+    await run(join(CHECKOUT, "packaging/container/root.sh"), [checkout, root], { env: this.#environment });
     await this.shell(`'${SERVICES}/image.sh' '${this.folder}' '${root}' '${name}' '${JSON.stringify(config)}'`);
     rmSync(root, { recursive: true });
   }
