@@ -31,7 +31,11 @@ const SYSTEM_TOPICS: readonly (readonly [file: string, title: string, paths: Reg
     /^(?:polic|share|protection|former-shares|capabilities|internal\/ui\/resultant-acl)/,
   ],
   ["leases", "Leases and wrapped responses", /^(?:leases|renew|revoke|wrapping)/],
-  ["access", "Approvals, offboarding and quotas", /^(?:approval|control-group|access|offboard|standing|quotas|mfa)/],
+  [
+    "access",
+    "Approvals, offboarding and quotas",
+    /^(?:approval|request-plan|control-group|access|offboard|standing|quotas|mfa)/,
+  ],
   ["namespaces", "Namespaces", /^(?:namespaces|internal\/ui\/namespaces)/],
   ["audit", "Audit", /^(?:audit|config\/auditing)/],
   [

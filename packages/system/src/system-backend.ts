@@ -6,6 +6,7 @@ import { defineBackend, type MissingOperations } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { changePath, changePlanPath } from "./approvals/change-path.ts";
 import { approvalPaths } from "./approvals/paths.ts";
+import { requestPlanPath } from "./approvals/request-plan.ts";
 import { auditDevicePath, auditPath } from "./audit/audit.ts";
 import { auditHashPath } from "./audit/audit-hash.ts";
 import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
@@ -137,8 +138,8 @@ import { sealStatusPath } from "./seal/seal-status.ts";
 import { setupStatusPath } from "./seal/setup-status.ts";
 import { startRootTokenPath } from "./seal/start-root-token.ts";
 import { unsealPath } from "./seal/unseal.ts";
-import { protectionPlanPath, protectionsPath } from "./shares/protections.ts";
-import { sharePlanPath, sharesPath } from "./shares/shares.ts";
+import { protectionsPath } from "./shares/protections.ts";
+import { sharesPath } from "./shares/shares.ts";
 import { auditTailPath } from "./streams/audit-tail.ts";
 import { eventsSubscribePath } from "./streams/events-subscribe.ts";
 import { leasesWatchPath } from "./streams/leases-watch.ts";
@@ -302,8 +303,6 @@ const NAMESPACE_PATHS = [
   rolloutPaths,
   sharesPath,
   protectionsPath,
-  sharePlanPath,
-  protectionPlanPath,
   formerSharesPath,
   standingPaths,
   unlockUserPath,
@@ -326,6 +325,7 @@ const PATHS_ABOUT_PATHS = [
   capabilitiesPaths,
   changePath,
   changePlanPath,
+  requestPlanPath,
   changesPath,
   revertPath,
   keySearchPath,

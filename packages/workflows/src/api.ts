@@ -77,12 +77,6 @@ export async function lackingRight(api: Api, needs: readonly Need[]): Promise<st
   return undefined;
 }
 
-/** For a plan. Throws `SharingError` if its run would be denied. */
-export async function requireRights(api: Api, needs: readonly Need[]): Promise<void> {
-  const lacking = await lackingRight(api, needs);
-  if (lacking !== undefined) throw new SharingError(`This would be refused, because ${lacking}.`);
-}
-
 /** Returns the server's own words for a refusal. The command's message also has the request. */
 export function reasonOf(error: unknown): string {
   const { refusal, message } = error as Error & { readonly refusal?: { readonly errors: readonly string[] } };

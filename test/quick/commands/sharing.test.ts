@@ -35,7 +35,7 @@ describe("the plan of a share or a protection", () => {
   ])("is refused like its run: %s", async (line, reason) => {
     const { site, token } = await lead();
     const planned = await site.run({ line: `${line} -plan`, token });
-    expect(planned).toMatchObject({ code: 1, out: "", err: expect.stringContaining(reason) });
+    expect(planned).toMatchObject({ code: 2, out: "", err: expect.stringContaining(reason) });
     const run = await site.run({ line, token });
     expect([run.code, run.err]).toEqual([2, expect.stringContaining(reason)]);
   });
@@ -53,7 +53,7 @@ describe("the plan of a share or a protection", () => {
     await site.policy("lead", policy.join(""));
     const { token } = await site.person("lead", ["lead"]);
     const planned = await site.run({ line: `${line} -plan`, token });
-    expect(planned).toMatchObject({ code: 1, out: "", err: expect.stringContaining("this token may not write sys/") });
+    expect(planned).toMatchObject({ code: 2, out: "", err: expect.stringContaining("this token may not write sys/") });
     expect(await site.run({ line, token })).toMatchObject({ code: 2, err: expect.stringContaining("denied") });
     const allowed = await site.run({ line: "kv share -for=1h secret/shop/dev bob viewer -plan", token });
     expect(allowed.code).toBe(0);
@@ -77,15 +77,20 @@ describe("the plan of a share or a protection", () => {
 
   it("answers with the refusal alone, and counts the sudo of the planned path", async () => {
     const { site, token } = await lead();
-    const ask = (name: string, body = {}) => site.call("update", `sys/share-plan/secret/${name}`, { token, body });
+    const ask = (name: string, body = {}) => {
+      const requests = [{ operation: "update", path: `sys/shares/secret/${name}`, body }];
+      return site.call("update", "sys/request-plan", { token, body: { requests, rehearse: true } });
+    };
     const issued = await ask("shop/dev/viewer:application:web", { credential: "token" });
-    expect(issued).toMatchObject({ data: { refusal: "" } });
+    expect(issued).toMatchObject({ data: { results: [{ refusal: "" }] } });
     expect(JSON.stringify(issued)).not.toMatch(/"auth":\{|hvs\./);
     expect(await ask("other/viewer:unknown-user")).toMatchObject({
-      data: { refusal: expect.stringMatching(/may not write sys\/shares\/secret\/other\/viewer:unknown-user$/) },
+      data: {
+        results: [{ refusal: expect.stringMatching(/may not write sys\/shares\/secret\/other\/viewer:unknown-user$/) }],
+      },
     });
     await site.policy("lead", { "sys/shares/secret/shop/*": "list update sudo" });
-    expect(await ask("shop/editor:ann")).toMatchObject({ data: { refusal: "" } });
+    expect(await ask("shop/editor:ann")).toMatchObject({ data: { results: [{ refusal: "" }] } });
   });
 });
 

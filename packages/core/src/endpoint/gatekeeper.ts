@@ -37,6 +37,8 @@ export interface EmergencyPass extends Pick<CoreRequest, "operation" | "path"> {
 export interface Gatekeeper<Services> {
   /** Stores the request for its approvers, and returns the response with its wrapping token. */
   hold(gated: GatedRequest<Services>): Promise<{ readonly result: CoreResult; readonly afterCommit: AfterCommit }>;
+  /** Requires that the client can ask for an approval, and that its request can be stored for that. */
+  requireHoldable(gated: Pick<GatedRequest<Services>, "bearer" | "request" | "asked">): void;
   /** Requires that the held request has the approvals that its gate needs now. */
   pass(gated: GatedRequest<Services>, id: string): LogicalError | undefined;
   /** Requires that the object of an approved write is as its requester and its approvers saw it. It is asked also if the gate is gone. */

@@ -7,6 +7,7 @@ export type { AuditDevicesView, CoreDependencies } from "./dependencies.ts";
 export { effectPathsOf, type TouchedPath } from "./effect-paths.ts";
 export type { Endpoints } from "./endpoints.ts";
 export type { EmergencyPass, GatedRequest, Gatekeeper, Requester } from "./gatekeeper.ts";
+export type { PlannedCall } from "./planned-call.ts";
 export type { CoreServices } from "./services.ts";
 export { type AfterCommit, SystemContext } from "./system-context.ts";
 export {

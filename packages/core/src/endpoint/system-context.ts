@@ -29,6 +29,7 @@ import type { TokenEntry } from "../token/token-entry.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { ApprovedCall, CallAuthor, SentCall } from "./approved-call.ts";
 import type { BatchWriter } from "./batch-writer.ts";
+import type { CallPlanner } from "./planned-call.ts";
 import type { PutInTrash } from "./trashed-object.ts";
 
 /** Besides returning a response, a handler can add a token, a lease or a wrapping to it. */
@@ -57,6 +58,8 @@ export class SystemContext implements RequestContext {
   batchOf: BatchWriter = noBatch;
   /** Does the same for one held write, to any path that runs in a transaction. */
   approvedCall: (call: SentCall, author: CallAuthor) => ApprovedCall = noBatch;
+  /** Does the same for a request that is only checked. */
+  planCall: CallPlanner = noBatch;
   /** Set for a path that declares `trash`, once the cluster has one. A deletion without it is final. */
   putInTrash: PutInTrash | undefined;
   /** Set for a path that declares `needsNoRule`. */

@@ -30,6 +30,7 @@ import { mendGap } from "./mend-gap.ts";
 import { originOf } from "./origin.ts";
 import { type Answer, MUST_WRITE, type Outcome } from "./outcome.ts";
 import { authorize } from "./permit.ts";
+import { planCall } from "./planned-call.ts";
 import { beginPluginCall } from "./plugin-call.ts";
 import { askExistence, helpOfPlugin } from "./plugin-request.ts";
 import { watchRehearsal } from "./rehearsal-write.ts";
@@ -125,6 +126,7 @@ async function serve(attempt: Attempt, operation: Operation): Promise<Outcome> {
     const own = SystemContext.of(context);
     own.batchOf = (writes, author) => new BatchOfWrites(attempt, writes, author);
     own.approvedCall = (call, author) => approvedCall({ attempt, context: own, handle }, call, author);
+    own.planCall = (call, index) => planCall({ attempt, handle }, call, index);
   }
   if (attempt.preparing) return prepare(attempt, admitted);
   await NEXT_STAGE;

@@ -82,7 +82,8 @@ export class Authorization {
   /** Checks the body of a write or the query of a read. Throws `PermissionDeniedError`. */
   checkParameters(parameters: JsonObject | CoreRequest["query"] | undefined): void {
     if (this.#decision.outcome !== "parameters") return;
-    if (this.acl.checkParameters(this.query, parameters).outcome !== "allowed") throw deniedByPolicy();
+    const { outcome, reason } = this.acl.checkParameters(this.query, parameters);
+    if (outcome !== "allowed") throw deniedByPolicy("parameter" in reason ? reason.parameter : undefined);
   }
 }
 
@@ -93,7 +94,7 @@ export function passesWithoutRule(target: Target | undefined, { operation }: Acl
 }
 
 /** True if no rule grants the request, and none denies it. */
-export function lacksRule({ reason }: Decision): boolean {
+function lacksRule({ reason }: Decision): boolean {
   return reason.type === "no-rule" || reason.type === "missing-capability";
 }
 

@@ -1,7 +1,7 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
 export { decodeAnswer, encodeAnswer } from "../idempotency/stored-answer.ts";
-export { lacksRule, passesWithoutRule } from "./authorize.ts";
+export { passesWithoutRule } from "./authorize.ts";
 export { MAX_REASON_LENGTH, reasonOf } from "./justification.ts";
 export { ownReadOf } from "./own-read.ts";
 export { holdingProtections } from "./protection.ts";

@@ -26,8 +26,18 @@ export class PermissionDeniedError extends StrongroomError {
 }
 
 /** The refusal by policies. The text is Vault's, which scripts match. */
-export function deniedByPolicy(): PermissionDeniedError {
-  return new PermissionDeniedError("1 error occurred:\n\t* permission denied\n\n");
+export class PolicyDeniedError extends PermissionDeniedError {
+  /** Set if a rule grants the path, and restricts this parameter. */
+  readonly parameter: string | undefined;
+
+  constructor(parameter: string | undefined) {
+    super("1 error occurred:\n\t* permission denied\n\n");
+    this.parameter = parameter;
+  }
+}
+
+export function deniedByPolicy(parameter?: string): PermissionDeniedError {
+  return new PolicyDeniedError(parameter);
 }
 
 /** Returns the message of an error as a part of a sentence, without the list that Vault's text of a refusal has. */

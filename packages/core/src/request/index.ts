@@ -1,6 +1,12 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { AlreadyInitializedError, deniedByPolicy, PermissionDeniedError, plainMessage } from "./errors.ts";
+export {
+  AlreadyInitializedError,
+  deniedByPolicy,
+  PermissionDeniedError,
+  PolicyDeniedError,
+  plainMessage,
+} from "./errors.ts";
 export {
   type AuthInfo,
   type Batch,

@@ -34,6 +34,7 @@ const PLACEHOLDER = {
 
 export const GATEKEEPER: Gatekeeper<CoreServices> = {
   hold,
+  requireHoldable,
   pass,
   requireUnchanged,
   justification,
@@ -63,8 +64,8 @@ export async function hold(
   { secrets, change, sent, expectsHold = false }: KnownChange = {},
 ): Promise<Held> {
   const { services, tx, nowMs, bearer, gate, request, target, asked } = gated;
+  requireHoldable(gated);
   const requesterId = requireEntity(bearer.identity).id;
-  requireStorable(gated);
   const requests = requestsOf(gated);
   const place = namespaceOf(tx);
   const path = place.path.slice(requests.home.path.length) + shownPath(target);
@@ -223,8 +224,13 @@ function requestsOf({ services, tx, nowMs, bearer }: Requester<RequestServices>)
   return new HeldRequests(services, { transaction: tx, nowMs }, home);
 }
 
-/** Approvers must be able to see all that decides what the call does. */
-function requireStorable({ request, asked }: GatedRequest<unknown>): void {
+/** Approvers must be able to see who asks, and all that decides what the call does. */
+function requireHoldable({
+  bearer,
+  request,
+  asked,
+}: Pick<GatedRequest<unknown>, "bearer" | "request" | "asked">): void {
+  requireEntity(bearer.identity);
   if (request.upload !== undefined || asked.rawBody !== undefined || asked.headers !== undefined) {
     throw invalid("this request needs approval, but a gate cannot hold an upload or the headers that an engine reads");
   }

@@ -38,7 +38,7 @@ export async function connectApplication(
   services: ReviewServices,
   context: SystemContext,
   named: Named,
-  wish: CredentialWish & { readonly isPlan?: true },
+  wish: CredentialWish,
 ): Promise<LogicalResponse> {
   const { transaction: tx, nowMs } = context;
   const scope = { services, tx };
@@ -74,8 +74,6 @@ export async function connectApplication(
   if (admitted !== undefined) return answer({ role: admitted.role, ttl: leftSeconds });
   if (roles !== undefined)
     return answer(await issueLogin(services, context, { ...wish, roles, ttlSeconds: leftSeconds }, grant));
-  // A token goes into the response itself, so discarding the writes would not take it back.
-  if (wish.isPlan) return answer({});
   const ttlSeconds = leftSeconds === 0 ? wish.ttlSeconds : Math.min(leftSeconds, wish.ttlSeconds || Infinity);
   const origin = { ...giver.origin, bounds: giver.term.bounds };
   return answer(issueToken(services, context, ttlSeconds, { ...grant, origin }));

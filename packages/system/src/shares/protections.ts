@@ -4,14 +4,12 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { pathOfFolder, protectionAt, type SharedFolder } from "@strongroom/core/shares";
 import { type Change, type Fields, listResponse, type OpenSetting, type Operation, refused } from "@strongroom/logical";
 import type { ReviewServices } from "../access/review.ts";
-import { planned } from "../common/planned.ts";
 import { currentWriter } from "./direct-writers.ts";
 import { touchesOfShare } from "./giver.ts";
 import { approversAt, approversPath, isWeakening, type ProtectionWish } from "./protection-change.ts";
 import { endProtection, putProtection } from "./put-protection.ts";
 import { currentHolder, type Scope } from "./share-holders.ts";
 import { folderAt, foldersBelow } from "./share-list.ts";
-import { ANSWER, ENDS, PLAN, passesRule } from "./share-plans.ts";
 
 const FIELDS = {
   path: { type: "string", description: "The folder with its mount, such as secret/shop/prod.", default: "" },
@@ -114,32 +112,6 @@ export function protectionsPath(services: ReviewServices): SystemPath {
     description:
       "A write needs no rule for this path, but update or delete on sys/shares/FOLDER/approver:*. " +
       "The approvers must agree to a further approver or direct writer, to fewer approvals, and to the end of the protection.",
-  });
-}
-
-export function protectionPlanPath(services: ReviewServices): SystemPath {
-  return defineSystemPath({
-    ...PLAN,
-    pattern: "protection-plan/*path",
-    names: { path: withoutTrailingSlash },
-    fields: { ...FIELDS, ends: ENDS },
-    operations: {
-      update: {
-        summary: "Make the checks of a protection, and write nothing.",
-        handler: (context, fields, { body }) =>
-          planned(context, async () => {
-            const ends = fields.get("ends");
-            const place = requireFolder({ services, tx: context.transaction }, fields);
-            const request = { path: `sys/protections/${fields.get("path")}`, fields: FIELDS, ends, body };
-            if (!passesRule(services, context, { ...request, needsNoRule: true })) return {};
-            if (!passesRule(services, context, { ...request, path: approversPath(place) })) return {};
-            await (ends ? endProtection(services, context, place) : writeProtection(services, context, fields));
-            return {};
-          }),
-      },
-    },
-    synopsis: "The plan of a request to sys/protections/.",
-    description: ANSWER,
   });
 }
 

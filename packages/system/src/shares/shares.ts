@@ -12,7 +12,6 @@ import {
   withWarnings,
 } from "@strongroom/logical";
 import type { ReviewServices } from "../access/review.ts";
-import { planned } from "../common/planned.ts";
 import { expiryOf, SETTING_FIELDS } from "../policies/policy-settings.ts";
 import { applicationShares, connectApplication, endApplication } from "./application.ts";
 import { type CredentialWish, credentialTouch } from "./application-credential.ts";
@@ -24,12 +23,11 @@ import { putShare } from "./put-share.ts";
 import { approverConditions } from "./share-conditions.ts";
 import { type CurrentHolder, type Scope, searchHolder } from "./share-holders.ts";
 import { folderAt, holderBody, shareBody, shareList } from "./share-list.ts";
-import { ANSWER, ENDS, PLAN, passesRule } from "./share-plans.ts";
 import { unprotectedInputs } from "./unprotected-inputs.ts";
 
 const CREDENTIALS = ["token", "approle", "kubernetes", "github", "gitlab"] as const;
 
-const SHARE_FIELDS = {
+const FIELDS = {
   path: {
     type: "string",
     description:
@@ -65,12 +63,6 @@ const SHARE_FIELDS = {
       "Who may log in: NAMESPACE/ACCOUNT for kubernetes, REPOSITORY_ID[@BRANCH] for github, PROJECT_ID for gitlab.",
     default: "",
   },
-} as const;
-
-type WriteFields = Pick<Fields<typeof SHARE_FIELDS>, "get" | "has">;
-
-const FIELDS = {
-  ...SHARE_FIELDS,
   find: {
     type: "string",
     description:
@@ -91,6 +83,8 @@ const FIELDS = {
   },
   name: { type: "string", description: "With destination: only this secret of the folder moves.", default: "" },
 } as const;
+
+type WriteFields = Pick<Fields<typeof FIELDS>, "get" | "has">;
 
 export function sharesPath(services: ReviewServices): SystemPath {
   const scopeOf = ({ transaction: tx }: Pick<SystemContext, "transaction">): Scope => ({ services, tx });
@@ -146,42 +140,12 @@ export function sharesPath(services: ReviewServices): SystemPath {
   });
 }
 
-export function sharePlanPath(services: ReviewServices): SystemPath {
-  return defineSystemPath({
-    ...PLAN,
-    pattern: "share-plan/*path",
-    fields: { ...SHARE_FIELDS, ends: ENDS },
-    operations: {
-      update: {
-        summary: "Make the checks of a share, and write nothing.",
-        handler: (context, fields, { body }) =>
-          planned(context, async () => {
-            const ends = fields.get("ends");
-            const path = `sys/shares/${fields.get("path")}`;
-            if (!passesRule(services, context, { path, fields: SHARE_FIELDS, ends, body })) return {};
-            await (ends
-              ? endShare(services, context, fields)
-              : writeShare(services, context, fields, { isPlan: true }));
-            return {};
-          }),
-      },
-    },
-    synopsis: "The plan of a request to sys/shares/.",
-    description: ANSWER,
-  });
-}
-
-/** A plan issues no token. Throws `LogicalError`. */
-function writeShare(
-  services: ReviewServices,
-  context: SystemContext,
-  fields: WriteFields,
-  options?: { readonly isPlan: true },
-): Promise<LogicalResponse> {
+/** Throws `LogicalError`. */
+function writeShare(services: ReviewServices, context: SystemContext, fields: WriteFields): Promise<LogicalResponse> {
   const named = requireNamed({ services, tx: context.transaction }, fields.get("path"));
   if (fields.get("credential") !== "") {
     if (fields.has("expiration")) throw invalidField("a credential takes ttl, and no expiration");
-    return connectApplication(services, context, named, { ...credentialOf(fields), ...options });
+    return connectApplication(services, context, named, credentialOf(fields));
   }
   return putShare(services, context, named, {
     askedMs: expiryOf(fields, context.nowMs, "share")?.atMs,

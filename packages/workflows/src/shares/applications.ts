@@ -1,9 +1,9 @@
 /** Has the server give an application a credential for a folder: a token, or a role of an auth method. */
-import { type Api, hasCapability, list, orDenied, requireRights, SharingError, write } from "../api.ts";
+import { type Api, hasCapability, list, orDenied, SharingError, write } from "../api.ts";
+import { checkPlan } from "../plan-check.ts";
 import { type Folder, listPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
 import { loginMounts } from "./recipients.ts";
-import { rehearseShare } from "./rehearsal.ts";
 import { described, listShareable, type Outcome, type StoredShare } from "./share.ts";
 import type { Wish } from "./share-folder.ts";
 import { shellWord } from "./shell-word.ts";
@@ -81,12 +81,15 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
   ];
   const path = `sys/shares/${folder.path}${role}:application:${name}`;
   const body = { credential: method, ...(method !== "token" && { auth_path: mount }), subject, ttl: ttlSeconds ?? 0 };
+  const enabling = { operation: "update", path: `sys/auth/${mount}`, body: { type: METHODS[method].type } } as const;
   if (wish.plans) {
     // The server cannot try a role of an auth method that does not exist yet.
-    await (enables ? requireRights(api, [{ path, capability: "write" }]) : rehearseShare(api, path, body));
+    await checkPlan(api, [...(enables ? [enabling] : []), { operation: "update", path, body }], {
+      rehearses: !enables,
+    });
     return { steps, notes, credential: {}, command: "", ttlSeconds };
   }
-  if (enables) await write(api, `sys/auth/${mount}`, { type: METHODS[method].type });
+  if (enables) await write(api, enabling.path, enabling.body);
   notes.push(...(await subfolderNotes(api, folder)));
   const reply = await write<Issued>(api, path, body);
   const { role: login = name, role_id, secret_id, ttl = 0 } = reply.data ?? {};

@@ -3,7 +3,7 @@ import { type Api, hasCapability, orDenied, read, SharingError } from "../api.ts
 import { membersOf } from "./directory.ts";
 import { type Folder, valuesPath } from "./folder.ts";
 import { folderNotes } from "./folder-check.ts";
-import { directWriters, rehearseProtection, sendProtection } from "./protection.ts";
+import { directWriters, planProtection, sendProtection } from "./protection.ts";
 import { requireHolder } from "./recipients.ts";
 import {
   listShareable,
@@ -77,7 +77,8 @@ export async function requireApproval(api: Api, wish: ProtectionWish): Promise<O
   if (protections === undefined) return await nameOneByOne(api, wish, steps, notes);
   const names = given.length > 0 ? given.map(({ key }) => key) : undefined;
   const change = { approvers: names, approvals: wish.approvals, direct };
-  await (wish.plans ? rehearseProtection : sendProtection)(api, folder, change);
+  if (wish.plans) notes.push(...(await planProtection(api, folder, change)));
+  else await sendProtection(api, folder, change);
   return { steps: [...steps.map(({ text }) => text), ...texts], notes };
 }
 
@@ -88,8 +89,11 @@ export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
   const notes = await folderNotes(api, wish.folder, ending);
   const steps = ending.map((each) => removal(api, each));
   if (protections === undefined) return await run(steps, wish, notes);
-  if (ending.length > 0) await (wish.plans ? rehearseProtection : sendProtection)(api, path);
-  return { steps: steps.map(({ text }) => text), notes };
+  const texts = steps.map(({ text }) => text);
+  if (ending.length === 0) return { steps: texts, notes };
+  if (wish.plans) return { steps: texts, notes: [...notes, ...(await planProtection(api, path))] };
+  await sendProtection(api, path);
+  return { steps: texts, notes };
 }
 
 /** Serves a cluster with a member of release 0.7.0, whose protections have only approvers. */

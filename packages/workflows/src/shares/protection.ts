@@ -1,6 +1,6 @@
 /** The protection of a folder as one object, and the request that changes it. */
-import { type Api, remove, write } from "../api.ts";
-import { rehearse } from "./rehearsal.ts";
+import { type Api, type Call, remove, write } from "../api.ts";
+import { checkPlan } from "../plan-check.ts";
 import { named, type Protection, type Recipient, recipientOf } from "./share.ts";
 
 export interface ProtectionChange {
@@ -25,13 +25,15 @@ export function directLine(protection: Protection): string {
 
 /** Changes the protection in one request, so that its approvers decide about the whole. Without `change`, it ends it. */
 export async function sendProtection(api: Api, folder: string, change?: ProtectionChange): Promise<void> {
-  const path = `sys/protections/${folder.slice(0, -1)}`;
+  const path = pathOf(folder);
   await (change === undefined ? remove(api, path) : write(api, path, change));
 }
 
-/** Works like `rehearse`, for the request of `sendProtection`. */
-export async function rehearseProtection(api: Api, folder: string, change?: ProtectionChange): Promise<void> {
-  await rehearse(api, "sys/protections/", folder.slice(0, -1), change);
+/** Works like `checkPlan`, for the request of `sendProtection`. */
+export function planProtection(api: Api, folder: string, change?: ProtectionChange): Promise<readonly string[]> {
+  const path = pathOf(folder);
+  const call: Call = change === undefined ? { operation: "delete", path } : { operation: "update", path, body: change };
+  return checkPlan(api, [call], { rehearses: true, canWait: true });
 }
 
 /** A pass of a protection, as `sys/approvals` tells its approvers. */
@@ -50,4 +52,8 @@ export function emergencyText(emergency: Emergency): string {
   const { time, client, reason, request_operation: operation, request_path: path, writes, folders } = emergency;
   const more = writes > 1 ? ` and ${writes - 1} more` : "";
   return `At ${time}, ${client} passed the protection of ${folders.join(" and ")} in an emergency: ${operation} ${path}${more}. Reason: ${JSON.stringify(reason)}`;
+}
+
+function pathOf(folder: string): string {
+  return `sys/protections/${folder.slice(0, -1)}`;
 }

@@ -1,6 +1,6 @@
 /** The shares that the server keeps, and the steps that change them. */
 import { type Api, remove, SharingError, write } from "../api.ts";
-import { rehearseShare } from "./rehearsal.ts";
+import { checkPlan } from "../plan-check.ts";
 
 export const ROLES = ["viewer", "proposer", "editor"] as const;
 
@@ -72,8 +72,8 @@ export interface Listing {
 
 export interface Step {
   readonly text: string;
-  /** Throws `SharingError` if the client may not take the step. A plan calls it in place of `run`. */
-  check?(): Promise<void>;
+  /** Works like `checkPlan`. A plan calls it in place of `run`. */
+  check?(): Promise<readonly string[]>;
   /** Returns the server's warnings. */
   run(): Promise<readonly string[] | null | undefined> | Promise<void>;
 }
@@ -152,7 +152,7 @@ export function writing(
 ): Step {
   return {
     text: `Add ${described(share)}`,
-    check: () => rehearseShare(api, pathOf(share), end),
+    check: () => checkPlan(api, [{ operation: "update", path: pathOf(share), body: end }], { rehearses: true }),
     run: async () => (await write(api, pathOf(share), end)).warnings,
   };
 }
@@ -160,7 +160,7 @@ export function writing(
 export function removal(api: Api, share: Share): Step {
   return {
     text: `Remove ${described(share)}`,
-    check: () => rehearseShare(api, pathOf(share)),
+    check: () => checkPlan(api, [{ operation: "delete", path: pathOf(share) }], { rehearses: true }),
     run: () => remove(api, pathOf(share)),
   };
 }

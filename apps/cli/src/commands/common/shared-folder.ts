@@ -1,4 +1,5 @@
 /** Connects `@strongroom/workflows/shares` to the server, and prints what it has done. */
+import { PlanRefusal } from "@strongroom/workflows/plan-check";
 import {
   type Api,
   contentsOf,
@@ -83,9 +84,10 @@ export function folderIfAny(connection: Connection, path: string): Promise<OpenF
   });
 }
 
-/** Turns a `SharingError` into a `LocalError`. */
+/** Turns a `PlanRefusal` into a `RemoteError`, as its run would get, and any other `SharingError` into a `LocalError`. */
 export function explained<T>(work: Promise<T>): Promise<T> {
   return work.catch((error: unknown) => {
+    if (error instanceof PlanRefusal) throw new RemoteError(withoutControls(error.message), 400);
     if (!(error instanceof SharingError)) throw error;
     throw new LocalError(withoutControls(error.message));
   });

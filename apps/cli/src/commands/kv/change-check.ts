@@ -1,4 +1,5 @@
 /** Asks the server whether it would take a change, for the plans of `kv promote` and `kv revert`. */
+import { NEEDS_APPROVAL } from "@strongroom/workflows/plan-check";
 import { RemoteError } from "../../errors.ts";
 import type { ServerApi } from "../../http/server-api.ts";
 
@@ -8,5 +9,5 @@ export async function requireChangeable(api: ServerApi, path: string, body: obje
   const { refusal, needs_approval: needsApproval } = json?.data ?? {};
   if (typeof refusal !== "string") api.warn("The server has not checked whether it would take this change.");
   else if (refusal !== "") throw new RemoteError(`This change would be refused: ${refusal}`, 400);
-  if (needsApproval === true) api.warn("This change needs approval. Give its reason with -approval-reason.");
+  if (needsApproval === true) api.warn(NEEDS_APPROVAL);
 }
