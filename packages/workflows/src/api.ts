@@ -6,6 +6,8 @@ export interface Call {
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: object;
+  /** The caller has another way after the status 429, so the request is not repeated for it. */
+  readonly isPaced?: true;
 }
 
 export interface Reply<Data = unknown> {

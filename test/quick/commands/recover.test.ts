@@ -3,14 +3,6 @@ import { Site } from "./site.ts";
 
 const NAMES = ["changed", "deleted", "equal", "gone", "sub/lost"];
 
-/** Loads a snapshot of the present rows, and returns its ID. */
-async function loadSnapshot(site: Site): Promise<string> {
-  const url = `${site.address}/v1/sys/storage/raft/snapshot-load`;
-  const loaded = await fetch(url, { method: "POST", headers: { "X-Vault-Token": site.node.rootToken }, body: "rows" });
-  const { snapshot_id: id } = ((await loaded.json()) as { data: { snapshot_id: string } }).data;
-  return id;
-}
-
 /** Loads a snapshot of `secret/app/`, in which `gone` is deleted, and then damages that folder. */
 async function damaged() {
   const site = await Site.open();
@@ -18,7 +10,7 @@ async function damaged() {
   await site.write("old/db", { value: "saved" });
   for (const name of NAMES) await site.put(`app/${name}`, { value: "saved" });
   await site.data("delete", "secret/data/app/gone");
-  const id = await loadSnapshot(site);
+  const id = await site.loadSnapshot();
   await site.put("app/changed", { value: "newer" });
   await site.data("delete", "secret/data/app/deleted");
   await site.data("delete", "secret/metadata/app/sub/lost");
@@ -183,7 +175,7 @@ describe("recover", () => {
     await site.put("hr/pay", { value: "saved" });
     const all = { "secret/*": "read list recover" };
     const token = await site.token("reader", all);
-    const id = await loadSnapshot(site);
+    const id = await site.loadSnapshot();
     const codes = async () => {
       const results = [];
       for (const line of [

@@ -57,6 +57,17 @@ export class Site extends MemoryCluster {
     };
   }
 
+  /** Loads a snapshot of the present rows, and returns its ID. */
+  async loadSnapshot(): Promise<string> {
+    const url = `${this.address}/v1/sys/storage/raft/snapshot-load`;
+    const loaded = await fetch(url, {
+      method: "POST",
+      headers: { "X-Vault-Token": this.node.rootToken },
+      body: "rows",
+    });
+    return ((await loaded.json()) as { data: { snapshot_id: string } }).data.snapshot_id;
+  }
+
   async #listen(): Promise<void> {
     const server = await serveNode(this.node);
     this.address = `http://127.0.0.1:${server.port}`;

@@ -51,7 +51,7 @@ A mount that has moved since has its secrets at the new path. For a mount or a n
     if (!id)
       throw new LocalError("Name the snapshot with -snapshot-id. See: strongroom list sys/storage/raft/snapshot-load");
     const isFolder = typed.endsWith("/") || from.endsWith("/");
-    const api = connect({ keepAlive: true });
+    const api = connect({ isBulk: true });
     const replaces = flags.yes && !missingOnly;
     const attempt = async (asFolder: boolean) => {
       const spelled = (path: string): string => (asFolder ? path.replace(/\/?$/, "/") : path);

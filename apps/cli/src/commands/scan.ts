@@ -15,7 +15,7 @@ export const scanPath: Command = defineApiCommand({
   paths: { PATH: "folder" },
   async run(context, { connect, flags, format, positional }) {
     const path = apiPath(positional[0] ?? "");
-    const found = await scan(connect(), path, flags);
+    const found = await scan(connect({ isBulk: true }), path, flags);
     if (found.answer.status === 404) return listNotFound(context, format, path, found.answer);
     return printKeys(context, format, found.body);
   },

@@ -144,8 +144,10 @@ export interface Connection {
   readonly retries?: number;
   /** Proxy for all requests. */
   readonly proxy?: URL;
-  /** Keeps TLS connections open, for a command that sends many requests. */
+  /** Keeps TLS connections open. */
   readonly keepAlive?: true;
+  /** The command sends many requests, so it keeps TLS connections open and waits for rate limits. */
+  readonly isBulk?: true;
   /** Additional headers. */
   readonly headers?: readonly (readonly [name: string, value: string])[];
   /** Without it, a gate refuses the request. */

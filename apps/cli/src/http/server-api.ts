@@ -17,11 +17,14 @@ import { apiPath, requestTarget, requestUrl } from "./api-path.ts";
 import { callerSettings, TIMEOUT_MS } from "./caller-settings.ts";
 import { addressesOf, type Connection } from "./connection.ts";
 import { followGate } from "./held-request.ts";
+import { QuotaPace } from "./quota-pace.ts";
 import { RefusalPace } from "./refusal-pace.ts";
 import { curlCommand, type Preview, policyFor, RequestPreview } from "./request-preview.ts";
 import { unanswered, wrongScheme } from "./unanswered.ts";
 
 export type { ApiBody, ApiRequest, ApiResponse };
+
+type AddressedResponse = ApiResponse & { readonly address: URL };
 
 const BATCH_AT_GATE = "A batch cannot wait for an approval. Write that secret alone, with -approval-reason=TEXT.";
 const PREFLIGHT_AT_GATE =
@@ -46,11 +49,12 @@ export class ServerApi implements Api {
   readonly #connection: Connection;
   readonly #caller: HttpCaller;
   readonly #pace = new RefusalPace({ clock: nodeClock, timers: nodeTimers });
+  readonly #quota = new QuotaPace({ timers: nodeTimers, warn: (text) => this.warn(text) });
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    const http = (): HttpClient =>
-      new HttpClient({ keepsConnections: connection.keepAlive === true, proxyFor: () => connection.proxy });
+    const keepsConnections = connection.keepAlive ?? connection.isBulk ?? false;
+    const http = (): HttpClient => new HttpClient({ keepsConnections, proxyFor: () => connection.proxy });
     const backoff = { firstDelayMs: 1000, maxDelayMs: 2000 };
     this.#caller = new HttpCaller(
       { ...callerSettings(connection), backoff, deadlineMs: Number.POSITIVE_INFINITY },
@@ -63,10 +67,13 @@ export class ServerApi implements Api {
    * not from the API.
    */
   async send(request: ApiRequest): Promise<ApiResponse> {
-    const { preview, watch } = this.#connection;
+    const { preview, watch, isBulk } = this.#connection;
     if (preview !== undefined && request.preflight !== true) throw await this.#previewOf(preview, request);
-    const pending = this.#pace.run(() => this.#open(request).then(responseOf));
-    const parsed = await (watch?.during(pending) ?? pending);
+    const once = (): Promise<AddressedResponse> => {
+      const pending = this.#pace.run(() => this.#open(request).then(responseOf));
+      return watch?.during(pending) ?? pending;
+    };
+    const parsed = await (isBulk && request.isPaced !== true ? this.#quota.run(once) : once());
     // The responses of Go and nginx to a request without TLS.
     if (parsed.status === 400 && /HTTP request .{0,40}to (?:an )?HTTPS (?:server|port)/.test(parsed.text)) {
       throw wrongScheme({ ...this.#connection, address: parsed.address }, "https");
@@ -268,7 +275,7 @@ async function* whole(response: IncomingMessage, { origin }: URL): AsyncIterable
   }
 }
 
-async function responseOf(reply: OpenReply): Promise<ApiResponse & { readonly address: URL }> {
+async function responseOf(reply: OpenReply): Promise<AddressedResponse> {
   const { status, headers } = reply;
   const address = new URL(reply.address);
   const text =

@@ -32,7 +32,7 @@ export async function clusterValues(
   const api = new ServerApi({
     ...connection,
     retries: connection.retries ?? RETRIES,
-    keepAlive: true,
+    isBulk: true,
     wrapTtl: undefined,
   });
   const collector = new Collector(new SecretReader(api));

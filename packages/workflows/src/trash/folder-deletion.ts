@@ -115,7 +115,7 @@ async function sendBatch(
 ): Promise<{ readonly refusal?: string } | undefined> {
   const body = { paths: names.map((path) => listPath({ ...folder, path })), ...options };
   try {
-    return (await api.send({ operation: "update", path: "sys/batch-delete", body }))?.data ?? undefined;
+    return (await api.send({ operation: "update", path: "sys/batch-delete", body, isPaced: true }))?.data ?? undefined;
   } catch (error) {
     refusalOrThrow(error);
     return undefined;

@@ -41,7 +41,7 @@ export function openFolder(connection: Connection, path: string, mountFlag: stri
 
 /** Throws `RemoteError` or `LocalError` if no KV engine is at the path. */
 async function findFolder(connection: Connection, path: string, mountFlag?: string): Promise<OpenFolder> {
-  const server = new ServerApi({ ...connection, approval: undefined, keepAlive: true });
+  const server = new ServerApi({ ...connection, approval: undefined, isBulk: true });
   const found = await kvPath(server, path, mountFlag);
   const { api, folder, below } = await folderAt(server, found);
   return { api, folder, namespace: `${connection.namespace ?? ""}/${below}`.split("/").filter(Boolean).join("/") };

@@ -38,7 +38,7 @@ export const kvDiff: Command = defineApiCommand({
     if (versions.length !== 0 && (versions.length !== 2 || other !== undefined)) {
       throw new LocalError("-versions compares two versions of one secret, as in -versions=3,5.");
     }
-    const api = connect();
+    const api = connect({ isBulk: true });
     const places = other === undefined ? undefined : await findPlaces(api, { from: path, to: other, mount });
     const read = (secret: string, version?: number) => readSecret(api, secret, { mount, version });
     const ofSecrets = async (): Promise<readonly Pair[]> => {

@@ -24,7 +24,7 @@ export const kvList: Command = defineApiCommand({
   positional: { min: 0, max: 1 },
   paths: { PATH: "folder" },
   async run(context, { connect, flags, format, positional }) {
-    const api = connect();
+    const api = connect(flags.recursive || flags.tree ? { isBulk: true } : {});
     const folder = await kvPath(api, positional[0] ?? "", flags.mount);
     const path = endpoint(folder, "metadata");
     const { answer, body } = flags.recursive || flags.tree ? await scan(api, path) : await list(api, path);

@@ -66,7 +66,7 @@ The exit code is 0 if the change was applied or nothing was to do, and 3 if it w
     const { terminal } = context;
     const connection = readConnection();
     // Only the change may wait for an approval.
-    const reader = new ServerApi({ ...connection, approval: undefined, keepAlive: true });
+    const reader = new ServerApi({ ...connection, approval: undefined, isBulk: true });
     const plan = await readPlan(reader, { from, to, mount: flags.mount });
     let chosen = chosenByFlags(plan, flags);
     requireOneChange(chosen);

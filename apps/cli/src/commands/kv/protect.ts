@@ -92,7 +92,7 @@ async function openProtected(
     throw new LocalError(
       "This command sends several requests, so they cannot be wrapped or printed. -plan shows its steps.",
     );
-  const server = new ServerApi({ ...connection, approval: undefined, keepAlive: true });
+  const server = new ServerApi({ ...connection, approval: undefined, isBulk: true });
   const { api, folder, below } = await folderAt(server, await kvPath(server, path, mountFlag));
   const holding = workflowApi(new ServerApi(connection), below, { holdsWrites: true });
   return {

@@ -15,7 +15,7 @@ export const kvScan: Command = defineApiCommand({
   positional: { min: 0, max: 1 },
   paths: { PATH: "folder" },
   async run(context, { connect, flags, format, positional }) {
-    const api = connect();
+    const api = connect({ isBulk: true });
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount), "metadata");
     const found = await scan(api, path);
     if (found.answer.status === 404) return listNotFound(context, format, path, found.answer);

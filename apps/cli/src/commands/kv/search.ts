@@ -30,7 +30,7 @@ export const kvSearch: Command = defineApiCommand({
   async run(context, { connect, flags, format, positional }) {
     const [text = "", ...paths] = positional;
     if (text === "") throw new LocalError("Give the text to search for.");
-    const api = connect();
+    const api = connect({ isBulk: true });
     const selections = paths.map(kvSelection);
     const places =
       paths.length === 0

@@ -40,7 +40,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
     paths: { SOURCE: "folder", DESTINATION: "folder" },
     async run(context, { readConnection, flags, format, positional }) {
       const connection = readConnection();
-      const api = new ServerApi(connection);
+      const api = new ServerApi({ ...connection, isBulk: true });
       const { found, source, destination } = await findSource(api, kind, { positional, mount: flags.mount });
       const recursive = found.name === "" || source.endsWith("/");
       const from = recursive && found.name !== "" ? { ...found, name: found.name.replace(/\/?$/, "/") } : found;

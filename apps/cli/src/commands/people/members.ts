@@ -60,7 +60,7 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors.
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MARK_DUE_FLAG },
   positional: GROUP_AND_NAMES,
   async run(context, { flags, format, positional: [group = "", ...names] }) {
-    const server = new ServerApi({ ...connectionFrom(context, flags), keepAlive: true });
+    const server = new ServerApi({ ...connectionFrom(context, flags), isBulk: true });
     const removal = await explained(removeMembers(workflowApi(server, "", { holdsWrites: true }), group, names));
     const [api, prints] = [workflowApi(server, ""), format === "table"];
     // The result is printed before the checks, which may be slow or fail.

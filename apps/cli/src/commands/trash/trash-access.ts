@@ -35,7 +35,7 @@ export class Trash {
   constructor(connection: Connection) {
     this.asksApproval = connection.approval !== undefined;
     // The commands need the responses themselves.
-    this.server = new ServerApi({ ...connection, wrapTtl: undefined, keepAlive: true });
+    this.server = new ServerApi({ ...connection, wrapTtl: undefined, isBulk: true });
   }
 
   apiIn(namespace: string): Api {
