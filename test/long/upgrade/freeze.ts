@@ -3,14 +3,14 @@
  * `test/releases` with the answers that it must give.
  */
 import { ok } from "node:assert";
-import { cpSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { FolderStore, listSegments } from "@strongroom/backup";
 import { present } from "@strongroom/runtime";
-import { eventually, until } from "@strongroom/runtime/testing";
-import { ARCHIVE_SCHEDULE, PACKED, saveRelease } from "../../quick/releases/frozen-release.ts";
+import { PACKED, saveRelease, TIMELINE_VERSION } from "../../quick/releases/frozen-release.ts";
 import { storeOtherData } from "./all-data.ts";
+import { Archive } from "./archive.ts";
+import { storeAuditData } from "./audit-data.ts";
 import { storeBasicData } from "./basic-data.ts";
 import { installSources, releaseAt } from "./release.ts";
 import { ReleaseCluster } from "./release-cluster.ts";
@@ -27,13 +27,14 @@ ok(positionals.length === 1, "name the commit or the tag of one release");
 const release = await releaseAt(String(positionals[0]));
 const program = await installSources(release);
 const hasArchivedLog = release.clusterVersion >= ARCHIVE_VERSION;
+const hasTimelines = release.clusterVersion >= TIMELINE_VERSION;
 
 await using cluster = await ReleaseCluster.create(1);
 const { local, folder } = cluster;
 const { dataDir } = present(local.nodes[0], "the cluster has a node");
 const writer = new Writer(cluster);
 const packed = join(folder, "packed");
-const backups = join(folder, "backups");
+const archive = new Archive(writer);
 
 function copyFromDirectory(isWanted: (name: string) => boolean): void {
   for (const name of readdirSync(dataDir).filter(isWanted)) {
@@ -48,41 +49,18 @@ async function copyEarlyFiles(): Promise<void> {
   await cluster.replace(0, program);
 }
 
-async function beginArchive(): Promise<void> {
-  const schedule = { storage_type: "local", path_prefix: backups, interval: "24h", retain: 9, log_window: "24h" };
-  await writer.call(ARCHIVE_SCHEDULE, schedule);
-  await eventually(() => ok(readdirSync(backups).some(isLog)));
-}
-
-/** Keeps only the first backup, so that a restore must replay the log. */
-async function copyArchive(): Promise<void> {
-  const lastIndex = await local.appliedIndex(0);
-  const log = new FolderStore(join(backups, present(readdirSync(backups).find(isLog), "the log has a folder")));
-  await until(async () => {
-    const segments = await Array.fromAsync(listSegments(log, 0, new AbortController().signal));
-    return segments.some((segment) => segment.lastIndex >= lastIndex);
-  });
-  const archive = join(packed, PACKED.archive);
-  cpSync(backups, archive, { recursive: true });
-  await writer.delete(ARCHIVE_SCHEDULE);
-  const snapshots = readdirSync(archive).filter((name) => name.endsWith(".snap"));
-  for (const name of snapshots.sort().slice(1)) rmSync(join(archive, name));
-}
-
-function isLog(name: string): boolean {
-  return name.startsWith("log-");
-}
-
 try {
   mkdirSync(packed);
   cluster.launchFrom(program);
   await local.up();
   await cluster.waitForVersion(release.clusterVersion);
+  if (hasArchivedLog) await archive.begin();
+  if (hasTimelines) await archive.restore(dataDir);
   await storeBasicData(writer);
+  if (hasTimelines) await storeAuditData(writer, join(dataDir, "audit"), () => cluster.replace(0, program));
   await copyEarlyFiles();
-  if (hasArchivedLog) await beginArchive();
   await storeOtherData(writer, release.clusterVersion);
-  if (hasArchivedLog) await copyArchive();
+  if (hasArchivedLog) await archive.copyTo(join(packed, PACKED.archive));
   await cluster.command(["operator", "raft", "snapshot", "save", join(packed, PACKED.snapshot)]);
   await local.kill(0);
   copyFromDirectory((name) => !EARLY_FILES.test(name) && name !== RESERVE);

@@ -5,15 +5,11 @@ import type { Writer } from "./writer.ts";
 const DAY_SECONDS = 86_400;
 
 export async function storeIdentityData(writer: Writer): Promise<void> {
-  const { publicKey, privateKey } = generateKeyPairSync("ed25519");
-  const config = { jwt_validation_pubkeys: [publicKey.export({ type: "spki", format: "pem" })] };
-  const login = (sub: string) => {
-    const iat = Math.floor(Date.now() / 1000);
-    const claims = { sub, aud: "shop", iat, exp: iat + DAY_SECONDS };
-    const signed = [{ alg: "EdDSA" }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"));
-    const signature = sign(undefined, Buffer.from(signed.join(".")), privateKey).toString("base64url");
-    return { path: "auth/jwt/login", body: { role: "staff", jwt: [...signed, signature].join(".") } };
-  };
+  const { config, signed } = jwtIssuer();
+  const login = (sub: string) => ({
+    path: "auth/jwt/login",
+    body: { role: "staff", jwt: signed({ sub, aud: "shop" }) },
+  });
   await writer.store([
     ["sys/auth/jwt", { type: "jwt" }],
     ["auth/jwt/config", config],
@@ -38,4 +34,18 @@ export async function storeIdentityData(writer: Writer): Promise<void> {
     { path: "identity/group/name/clerks", method: "DELETE" },
     { ...read, status: 403 },
   );
+}
+
+/** Returns the settings of an auth method that trusts a new key, and a function that signs JWTs for a day with it. */
+export function jwtIssuer(): { readonly config: object; readonly signed: (claims: object) => string } {
+  const { publicKey, privateKey } = generateKeyPairSync("ed25519");
+  return {
+    config: { jwt_validation_pubkeys: [publicKey.export({ type: "spki", format: "pem" })] },
+    signed(claims) {
+      const iat = Math.floor(Date.now() / 1000);
+      const parts = [{ alg: "EdDSA" }, { ...claims, iat, exp: iat + DAY_SECONDS }];
+      const text = parts.map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
+      return `${text}.${sign(undefined, Buffer.from(text), privateKey).toString("base64url")}`;
+    },
+  };
 }

@@ -15,6 +15,8 @@ export class ReleaseCluster implements Server, AsyncDisposable {
   readonly local: LocalCluster;
   /** A temporary folder, which is removed with the cluster. */
   readonly folder: string;
+  /** The nodes share it. It does not exist at first. */
+  readonly pluginDirectory: string;
   source: Source = "directory";
   /** The nodes that get requests, in turn. */
   asked: readonly number[] = [0];
@@ -26,6 +28,7 @@ export class ReleaseCluster implements Server, AsyncDisposable {
   private constructor(local: LocalCluster, folder: string) {
     this.local = local;
     this.folder = folder;
+    this.pluginDirectory = pluginsIn(folder);
     this.#launcher = launcherIn(folder);
   }
 
@@ -33,7 +36,8 @@ export class ReleaseCluster implements Server, AsyncDisposable {
   static async create(nodes: number): Promise<ReleaseCluster> {
     const folder = mkdtempSync(join(tmpdir(), "strongroom-release-"));
     const options = { directory: join(folder, "cluster"), launcher: launcherIn(folder), basePort: BASE_PORT };
-    return new ReleaseCluster(await LocalCluster.create({ ...options, nodes, workers: 1 }), folder);
+    const config = { plugin_directory: pluginsIn(folder) };
+    return new ReleaseCluster(await LocalCluster.create({ ...options, nodes, workers: 1, config }), folder);
   }
 
   /** Nodes and commands that start from now on run `program`. */
@@ -100,6 +104,10 @@ export class ReleaseCluster implements Server, AsyncDisposable {
     await this.local.close();
     rmSync(this.folder, { recursive: true, force: true });
   }
+}
+
+function pluginsIn(folder: string): string {
+  return join(folder, "plugins");
 }
 
 function launcherIn(folder: string): string {

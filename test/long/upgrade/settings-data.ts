@@ -1,4 +1,5 @@
 /** Further settings, authors of deletions, healthy versions, and a token that an import has brought. */
+import { storeMovedToken } from "./move-data.ts";
 import type { Writer, Writes } from "./writer.ts";
 
 const SETTINGS: Writes = [
@@ -19,9 +20,10 @@ const SETTINGS: Writes = [
   ],
 ];
 const ROLLED_OUT = "secret/data/rolled-out";
-const MOVED_TOKEN = "hvs.moved0000000000000000000";
+/** A cluster has one move at a time. From this version on, `storeMoveData` opens it. */
+const REHEARSAL_VERSION = 13;
 
-export async function storeSettingsData(writer: Writer): Promise<void> {
+export async function storeSettingsData(writer: Writer, clusterVersion: number): Promise<void> {
   await writer.store(SETTINGS);
   await writer.call("secret/data/deleted", { data: { password: "first" } });
   await writer.call("secret/delete/deleted", { versions: [1] });
@@ -38,16 +40,5 @@ export async function storeSettingsData(writer: Writer): Promise<void> {
     returns: { data: { healthy: { version: 1 } } },
   });
 
-  // The cluster stands in for the old server.
-  await writer.call("sys/move", { source: "old/", addresses: [writer.cluster.local.nodes[0]?.apiAddress] });
-  const times = { issue_time: Date.now(), expire_time: Date.now() + 3_600_000, ttl: 3600, renewable: true };
-  const token = { name: "moved", id: MOVED_TOKEN, accessor: "moved", path: "auth/token/create", policies: ["app"] };
-  await writer.call("sys/move/tokens", { snapshot_index: 1, items: [{ ...token, ...times }] });
-  const read = { path: "secret/data/app", token: MOVED_TOKEN };
-  writer.expect("lasting", read);
-  writer.expect(
-    "once",
-    { path: "sys/move/end", body: { snapshot_index: 2, kind: "tokens", names: ["moved"] } },
-    { ...read, status: 403 },
-  );
+  if (clusterVersion < REHEARSAL_VERSION) await storeMovedToken(writer);
 }

@@ -63,7 +63,7 @@ export async function storeSharingData(writer: Writer): Promise<void> {
     // The commands find a share only once the leader has converted it.
     { command: "kv unshare secret/shop vera", waits: true },
     { command: "kv unshare secret/shop web", waits: true },
-    { command: "kv unprotect secret/shop/prod", waits: true },
+    { command: "kv unprotect -emergency=upgraded secret/shop/prod", waits: true },
     ...answersFor(ACCESS_AFTERWARDS, tokens),
   );
   writer.expect(

@@ -72,7 +72,7 @@ export class Writer {
   }
 
   async delete(path: string): Promise<void> {
-    await this.cluster.api().call({ method: "DELETE", path: this.namespace + path });
+    await this.cluster.api().call(apiRequest({ method: "DELETE", path: this.namespace + path }));
   }
 
   /** Makes the writes in order, and keeps what their paths then return. */

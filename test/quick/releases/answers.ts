@@ -79,7 +79,7 @@ export async function checkAnswers(server: Server, answers: readonly Answer[]): 
 
 /** Release 0.7.0 let root end a protection without a reason. */
 function wordsOf(command: string): string[] {
-  return command.replace(/^kv unprotect /, "kv unprotect -emergency=upgraded ").split(" ");
+  return command.replace(/^kv unprotect (?!-emergency)/, "kv unprotect -emergency=upgraded ").split(" ");
 }
 
 export function apiRequest({ path, body, token, method = body === undefined ? "GET" : "POST" }: Request): ApiRequest {

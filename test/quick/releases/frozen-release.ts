@@ -4,7 +4,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { present } from "@strongroom/runtime";
-import type { Answers } from "./answers.ts";
+import { PREVIOUS_RELEASE } from "@strongroom/storage";
+import type { Answer, Answers } from "./answers.ts";
 
 export interface Release {
   readonly version: string;
@@ -25,6 +26,13 @@ export const PACKED = { directory: "node-0", snapshot: "release.snap", archive: 
 /** The schedule that has archived the log. Its folder was on the machine that froze the release. */
 export const ARCHIVE_SCHEDULE = "sys/storage/raft/snapshot-auto/config/archive";
 
+/** From this cluster version on, the frozen cluster is a restored one, and its audit records are compressed and archived. */
+export const TIMELINE_VERSION = 13;
+
+/** No answer asks for this path, so a search that finds its write has read the release's audit records. */
+export const AUDITED = "secret/data/audited";
+export const AUDITED_SEARCH: Answer = { path: `sys/audit-search?path=${AUDITED}`, mentions: `"path":"${AUDITED}"` };
+
 const FOLDER = resolve(import.meta.dirname, "../../releases");
 /** The log, the snapshot and the archive have the same ciphertexts, with megabytes of zeros between them. */
 const PACKING = { [constants.ZSTD_c_compressionLevel]: 19, [constants.ZSTD_c_windowLog]: 26 };
@@ -39,9 +47,10 @@ export function frozenReleases(): readonly FrozenRelease[] {
     );
 }
 
-/** Returns the only release from which a cluster upgrades while it serves. */
+/** Returns the only release from which a cluster upgrades while it serves. The checkout's own may be frozen too. */
 export function previousRelease(): FrozenRelease {
-  return present(frozenReleases().at(-1), "a release is frozen");
+  const release = frozenReleases().findLast(({ version }) => version === PREVIOUS_RELEASE.name);
+  return present(release, "the previous release is frozen");
 }
 
 export function answersOf(release: Release): Answers {

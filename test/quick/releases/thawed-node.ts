@@ -61,6 +61,11 @@ export class ThawedNode implements Server {
     return thawed;
   }
 
+  /** The folder of the unpacked archive. */
+  get archive(): string {
+    return join(this.#folder, PACKED.archive);
+  }
+
   /** Replaces the data directory by a restore of the snapshot or the archive. */
   async restore(backup: "snapshot" | "archive", ...flags: readonly string[]): Promise<void> {
     const { dataDirectory } = this.node.settings;
