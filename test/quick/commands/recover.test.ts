@@ -42,7 +42,7 @@ describe("recover", () => {
       "$ recover -snapshot-id=<id> -plan secret/app/
       Would keep a newer value: secret/app/changed
       Would recover: secret/app/deleted
-      Skipped, deleted in the snapshot too: secret/app/gone
+      Skipped, since the snapshot has it as deleted: secret/app/gone
       Would recover: secret/app/sub/lost
       Equal to the snapshot, and not written: 1
       $ recover -snapshot-id=<id> -plan -yes secret/app/changed
@@ -58,7 +58,7 @@ describe("recover", () => {
       ! Not recovered: history, shares, protections, rotations, references and marks. Set up again those that were deleted too.
       Kept a newer value: secret/app/changed
       Success! Recovered: secret/app/deleted
-      Skipped, deleted in the snapshot too: secret/app/gone
+      Skipped, since the snapshot has it as deleted: secret/app/gone
       Success! Recovered: secret/app/sub/lost
       Equal to the snapshot, and not written: 1"
     `);
@@ -70,6 +70,8 @@ describe("recover", () => {
       kept: [],
       skipped: ["secret/app/gone"],
       denied: [],
+      needs_approval: [],
+      held: [],
     });
     expect(await values()).toBe("saved saved saved - saved");
     expect(await site.read("secret/metadata/app/equal")).toMatchObject({ current_version: 1 });
@@ -83,7 +85,7 @@ describe("recover", () => {
       ! Newer values were kept. -yes replaces them, and -missing-only accepts that.
       Kept a newer value: secret/app/changed
       Success! Recovered: secret/app/deleted
-      Skipped, deleted in the snapshot too: secret/app/gone
+      Skipped, since the snapshot has it as deleted: secret/app/gone
       Success! Recovered: secret/app/sub/lost
       Equal to the snapshot, and not written: 1
       exit 3
@@ -104,7 +106,7 @@ describe("recover", () => {
       ! Newer values were kept. -yes replaces them, and -missing-only accepts that.
       Kept a newer value: secret/app/changed
       Success! Recovered: secret/app/deleted
-      Skipped, deleted in the snapshot too: secret/app/gone
+      Skipped, since the snapshot has it as deleted: secret/app/gone
       Success! Recovered: secret/app/sub/lost
       Equal to the snapshot, and not written: 1
       exit 3"
@@ -145,7 +147,7 @@ describe("recover", () => {
       Success! Recovered: secret/then/changed
       Success! Recovered: secret/then/deleted
       Success! Recovered: secret/then/equal
-      Skipped, deleted in the snapshot too: secret/then/gone
+      Skipped, since the snapshot has it as deleted: secret/then/gone
       Success! Recovered: secret/then/sub/lost"
     `);
     expect([await values(), await values("then")]).toEqual(["saved saved saved - -", "saved saved saved - saved"]);
@@ -271,7 +273,7 @@ it("lists who can recover a secret, and the approval that a gate on its writes a
   const { token } = await site.person("gina", ["gated"]);
   await site.token("rescuer", { "secret/*": "recover" });
   await site.token("writer", { "secret/*": "update" });
-  expect(await site.session({ line: `recover -snapshot-id=${id} secret/app/changed`, token })).toContain("approval");
+  expect(await site.session({ line: `recover -snapshot-id=${id} secret/app/deleted`, token })).toContain("approval");
   for (const path of ["secret/app/changed", "secret/app/"]) {
     const { out } = await site.run(`policy who-can recover ${path}`);
     expect(out).toMatch(/rescuer:1 "secret\/\*"$/m);

@@ -10,7 +10,7 @@ import type { Resolved } from "./resolve.ts";
 import { requireSnapshotSupport } from "./snapshot-request.ts";
 
 /** A request that its handler may get. */
-export interface Admitted extends Pick<Permit, "asked" | "showsKey">, Pick<Resolved, "snapshotUse"> {
+export interface Admitted extends Pick<Permit, "asked" | "showsKey" | "plan">, Pick<Resolved, "snapshotUse"> {
   readonly target: Target;
   readonly context: RequestContext;
 }
@@ -19,7 +19,7 @@ export interface Admitted extends Pick<Permit, "asked" | "showsKey">, Pick<Resol
 export function admit(
   attempt: Attempt,
   { context, snapshotUse }: Resolved,
-  { asked, sudo, showsKey }: Permit,
+  { asked, sudo, showsKey, plan }: Permit,
 ): Admitted | undefined {
   const { target } = attempt;
   const { engine, batch } = attempt.state.request;
@@ -35,7 +35,7 @@ export function admit(
   const { justification } = attempt.state.trail;
   if (justification !== undefined) attempt.services.changes.justify(attempt.tx, justification);
   if (sudo && context instanceof SystemContext) context.grantSudo();
-  return { target, context, asked, showsKey, snapshotUse };
+  return { target, context, asked, showsKey, snapshotUse, plan };
 }
 
 export function noHandler(path: string): LogicalError {

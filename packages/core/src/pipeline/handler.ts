@@ -18,6 +18,7 @@ import { type Admitted, noHandler } from "./admit.ts";
 import { filteredList } from "./filtered-list.ts";
 import { listPage, needsListPage } from "./list-page.ts";
 import { type Answer, MUST_PREPARE, MUST_WRITE, type Restart } from "./outcome.ts";
+import { answerPlan } from "./recovery-plan.ts";
 import type { Attempt, RequestState } from "./request-state.ts";
 import { serveFromSnapshot } from "./snapshot-request.ts";
 
@@ -75,7 +76,7 @@ export function withholding(path: string, logger: Logger): (error: unknown) => n
 
 /** Runs the handler: on the current rows or those of a loaded snapshot, and repeatedly for a filtered list. */
 export function callHandler(attempt: Attempt, admitted: Admitted, call: Call): Response {
-  const { target, context, showsKey, snapshotUse: use } = admitted;
+  const { target, context, showsKey, snapshotUse: use, plan } = admitted;
   const { request } = call;
   // The list of a plugin is narrowed after its call.
   if (isPlugin(target)) return runCall(call, context);
@@ -89,7 +90,8 @@ export function callHandler(attempt: Attempt, admitted: Admitted, call: Call): R
   if (showsKey !== undefined) return filtered(attempt, admitted, call, showsKey);
   if (use === undefined) return runCall(call, context);
   const { services, tx, state, bearer } = attempt;
-  return serveFromSnapshot(services, tx, { use, state, target, bearer, call, context });
+  const served = serveFromSnapshot(services, tx, { use, state, target, bearer, call, context });
+  return plan === undefined ? served : served.then((response) => answerPlan(response, plan, use));
 }
 
 /** Answers `?help=1`, which every valid token may request. */

@@ -18,6 +18,7 @@ import { Authorization } from "./authorize.ts";
 import { claimsEmergency, type Emergency, emergencyOf } from "./emergency-claim.ts";
 import { requireImport } from "./import-route.ts";
 import { factorsToAsk, holdingProtections } from "./protection.ts";
+import { isRecoveryPlan, type RecoveryPlan } from "./recovery-plan.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
 import type { SnapshotUse } from "./snapshot-request.ts";
 
@@ -34,6 +35,8 @@ interface Allowed {
   readonly sudo: boolean;
   /** Set if the policy hides keys from this list. */
   readonly showsKey: ((key: string) => boolean) | undefined;
+  /** Set for the plan of a recovery. */
+  readonly plan?: RecoveryPlan | undefined;
 }
 
 /** The policies allow the request once it is approved. */
@@ -57,7 +60,7 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Q
   const recovers = snapshotUse?.recovers === true;
   if (recovers) {
     trail.operation = "recover";
-    trail.isPlanned = snapshotUse.mode === "plan";
+    trail.isPlanned = isRecoveryPlan(snapshotUse);
   }
   const authorization =
     bearer === undefined || !takesPolicy(target, operation)
@@ -87,9 +90,26 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Q
     : undefined;
   const sudo = authorization?.sudo ?? false;
   const { needed, emergency } = authorization === undefined ? FREE : obstaclesOf(attempt, authorization, allowed);
+  if (isRecoveryPlan(snapshotUse))
+    return { kind: "permitted", asked: allowed, sudo, showsKey, plan: planOf(attempt, allowed, needed) };
   return needed === undefined
     ? { kind: "permitted", asked: allowed, sudo, showsKey, emergency }
     : { kind: "gated", asked: allowed, sudo, showsKey, ...needed };
+}
+
+/** A plan writes nothing, so it neither waits at a gate nor claims an emergency. It is refused if its run could not wait. */
+function planOf(
+  { services, state, bearer }: Attempt,
+  asked: LogicalRequest,
+  needed: Approval | undefined,
+): RecoveryPlan {
+  if (needed === undefined) return { needsApproval: false };
+  services.gatekeeper.requireHoldable({
+    bearer: present(bearer, "a gate holds a token"),
+    request: state.request,
+    asked,
+  });
+  return { needsApproval: true };
 }
 
 /** Joins the gates of the policies with the protections of folders. An emergency passes no gate of a policy. */

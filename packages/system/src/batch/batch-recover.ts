@@ -45,7 +45,8 @@ export function batchRecoverPath(): SystemPath {
     synopsis: "Many recoveries in one write, all or nothing.",
     description:
       "It needs no rule of its own. Each recovery is authorized, limited and audited like a single one. Its result says " +
-      "whether today's value was missing, equal or different, or the secret absent from the snapshot. If one is refused, " +
+      "whether today's value was missing, equal or different, or the secret absent from the snapshot. A plan is never held: " +
+      '"needs_approval" says that its write would be. If one is refused, ' +
       "nothing is written, and the error names it.",
   });
 }
