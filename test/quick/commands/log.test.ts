@@ -221,7 +221,7 @@ describe("a plan", () => {
     await site.policy("looks", { "*": "read list" });
     await site.person("lou", ["looks"]);
     const refused = await run(`${line} -plan`, "lou");
-    expect(refused.err).toMatch(/would be refused|Not all of this is possible/);
+    expect(refused.err).toMatch(/would be refused|Would not be deleted/);
     expect([refused.code, (await run(line, "lou")).code]).not.toContain(0);
     expect((await run(`${line} -plan`)).code).toBe(0);
   });

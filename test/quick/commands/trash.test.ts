@@ -352,6 +352,31 @@ describe("kv delete -recursive", () => {
     expect(out.match(/(?<=^Delete secret\/).*/gm)).toEqual(names);
   });
 
+  it("names the namespace that was typed", async () => {
+    const site = await open();
+    await site.fill({
+      "sys/namespaces/team": {},
+      "team/sys/mounts/secret": { type: "kv" },
+      "team/secret/n/a": { n: 1 },
+    });
+    const { out } = await site.run("kv delete -recursive -yes team/secret/n/");
+    expect(out).toMatch(/^Delete team\/secret\/n\/a\n.*of team\/secret\/n\/\n$/s);
+  });
+
+  it.each([
+    { obstacle: "a gate on a share", path: "sys/shares/secret/shop/editor*", named: "the share with" },
+    { obstacle: "a gate on a secret", path: "secret/metadata/shop/a", named: "secret/shop/a" },
+  ])("plans the refusal by $obstacle", async ({ path, named }) => {
+    const { site } = await shop();
+    await site.policy("lead", { "secret/metadata/shop/*": "list delete", "sys/shares/*": "list read delete" });
+    await site.write("sys/policies/acl/gated", { policy: `path "${path}" { capabilities = ["delete"] ${GATE} }` });
+    const { token } = await site.person("lead", ["lead", "gated"]);
+    const line = "kv delete -recursive -yes secret/shop/";
+    const [plan, run] = [await site.run({ line: `${line} -plan`, token }), await site.run({ line, token })];
+    expect(plan).toMatchObject({ code: 2, err: expect.stringContaining(`Would not be deleted: ${named}`) });
+    expect(run).toMatchObject({ code: 2, err: expect.stringContaining(`Not deleted: ${named}`) });
+  });
+
   it("keeps the shares if a secret stays, and needs -yes if the deletion is final", async () => {
     const { site, token } = await shop();
     const line = "kv delete -recursive secret/shop/";

@@ -2,7 +2,8 @@
  * Deletes a folder of a KV engine with the shares that open it, and finds what undoes that. Its approvers stay: they give no
  * access, and a secret may return by itself, which must not leave it unprotected.
  */
-import { type Api, lackingRight, list, orDenied, remove } from "../api.ts";
+import { type Api, list, orDenied, remove } from "../api.ts";
+import { prospectsOf } from "../plan-check.ts";
 import { type Folder, listPath } from "../shares/folder.ts";
 import { described, givesAccess, listShares, pathOf, removal, type StoredShare } from "../shares/share.ts";
 import { shellWord } from "../shares/shell-word.ts";
@@ -12,6 +13,8 @@ import { inWaves } from "./waves.ts";
 
 export interface FolderPlan {
   readonly folder: Folder;
+  /** The path of the folder's namespace as the user has typed it, or empty. Texts put it before each path. */
+  readonly below: string;
   /** The names as the `kv` commands take them, such as `secret/shop/db`. */
   readonly secrets: readonly string[];
   /** The viewers and editors of the folder and its subfolders. Undefined if the token may not list them. */
@@ -35,39 +38,51 @@ export interface FolderDeletion {
 const BATCH_DELETIONS = 100;
 
 /** Changes nothing. Throws the server's refusal if the token may not list one of the folders. */
-export async function planFolderDeletion(api: Api, folder: Folder): Promise<FolderPlan> {
+export async function planFolderDeletion(api: Api, folder: Folder, below = ""): Promise<FolderPlan> {
   const secrets = await secretsIn(api, folder);
   const within = (await listShares(api, folder.path).catch(orDenied))?.shares.filter((each) =>
     each.folder.startsWith(folder.path),
   );
-  const protectedFolders = new Set(within?.filter((each) => !givesAccess(each)).map((each) => each.folder));
+  const protectedFolders = new Set(within?.filter((each) => !givesAccess(each)).map((each) => below + each.folder));
   const notes = [...protectedFolders].map(
     (path) =>
       `${path} stays protected, also for secrets that are restored. To end that: strongroom kv unprotect ${shellWord(path)}`,
   );
   if (within === undefined)
-    notes.push(`This token cannot list the shares of ${folder.path}. If it has any, they stay and open later secrets.`);
+    notes.push(
+      `This token cannot list the shares of ${below}${folder.path}. If it has any, they stay and open later secrets.`,
+    );
   const retention = await retentionSeconds(api, listPath(folder));
-  return { folder, secrets, shares: within?.filter(givesAccess), retentionSeconds: retention, notes };
+  return { folder, below, secrets, shares: within?.filter(givesAccess), retentionSeconds: retention, notes };
 }
 
-/** Returns the first reason why `deleteFolder` would leave something, or undefined if there is none or the server cannot tell. */
-export async function obstacleOfDeletion(
-  api: Api,
-  { folder, secrets, shares = [] }: FolderPlan,
-): Promise<string | undefined> {
-  for (const names of batchesOf(secrets)) {
-    const refusal = (await sendBatch(api, folder, names, { plan: true }))?.refusal;
-    if (refusal) return refusal;
-  }
-  return await lackingRight(
-    api,
-    shares.map((share) => ({ path: pathOf(share), capability: "delete" })),
-  );
+/** Names each deletion that the server would refuse, with the reason. A server of release 0.7.0 tells only of missing rights. */
+export async function obstaclesOfDeletion(api: Api, plan: FolderPlan): Promise<readonly string[]> {
+  const { folder, below, secrets, shares = [] } = plan;
+  // As in the run, the secrets of a refused batch go one by one.
+  const singles: string[] = [];
+  for (const names of batchesOf(secrets))
+    if ((await sendBatch(api, folder, names, { plan: true }))?.refusal !== "") singles.push(...names);
+  const deletions = [
+    ...singles.map((name) => ({ what: below + name, path: listPath({ ...folder, path: name }) })),
+    ...shares.map((share) => ({ what: `the share with ${describedIn(plan, share)}`, path: pathOf(share) })),
+  ];
+  const calls = deletions.map(({ path }) => ({ operation: "delete", path }) as const);
+  const prospects = await prospectsOf(api, calls, { rehearses: true });
+  return deletions.flatMap(({ what }, index) => {
+    const prospect = prospects[index];
+    return prospect?.kind === "refused" ? `${what}: ${prospect.reason}` : [];
+  });
+}
+
+/** Works like `described`, with the typed namespace before the share's folder. */
+export function describedIn({ below }: FolderPlan, share: StoredShare): string {
+  return described({ ...share, folder: below + share.folder });
 }
 
 /** The shares end last, and only if all secrets are gone. So a deletion that has stopped halfway can be repeated. */
-export async function deleteFolder(api: Api, { folder, secrets, shares = [] }: FolderPlan): Promise<FolderDeletion> {
+export async function deleteFolder(api: Api, plan: FolderPlan): Promise<FolderDeletion> {
+  const { folder, below, secrets, shares = [] } = plan;
   const earlier = new Set((await folderEntries(api, folder).catch(orDenied))?.map(({ id }) => id));
   const failures: FolderDeletion["failures"][number][] = [];
   const succeeds = (what: string, work: Promise<unknown>): Promise<boolean> =>
@@ -86,11 +101,11 @@ export async function deleteFolder(api: Api, { folder, secrets, shares = [] }: F
     }
     // Single requests delete what they may, and show each refusal.
     for (const name of names)
-      if (await succeeds(name, remove(api, listPath({ ...folder, path: name })))) deleted.push(name);
+      if (await succeeds(below + name, remove(api, listPath({ ...folder, path: name })))) deleted.push(name);
   }
   const ended: StoredShare[] = [];
   for (const share of failures.length === 0 ? shares : [])
-    if (await succeeds(`the share with ${described(share)}`, removal(api, share).run())) ended.push(share);
+    if (await succeeds(`the share with ${describedIn(plan, share)}`, removal(api, share).run())) ended.push(share);
   const entries = (await folderEntries(api, folder).catch(orDenied))?.filter(({ id }) => !earlier.has(id)) ?? [];
   return { deleted, ended, failures, entries };
 }

@@ -5,10 +5,11 @@ export { shellWord } from "../shares/shell-word.ts";
 export { entriesAt, listTrash, type TrashEntry, type TrashFilter } from "./entries.ts";
 export {
   deleteFolder,
+  describedIn,
   type FolderDeletion,
   type FolderPlan,
   folderEntries,
-  obstacleOfDeletion,
+  obstaclesOfDeletion,
   planFolderDeletion,
 } from "./folder-deletion.ts";
 export {

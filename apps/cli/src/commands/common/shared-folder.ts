@@ -25,6 +25,8 @@ export interface OpenFolder {
   readonly folder: Folder;
   /** The whole path of that namespace; empty for the root. */
   readonly namespace: string;
+  /** The part of the typed path that names a namespace. */
+  readonly below: string;
 }
 
 export const PLAN_FLAG = { plan: { kind: "switch", help: "Print the steps, and change nothing." } } as const;
@@ -44,14 +46,18 @@ async function findFolder(connection: Connection, path: string, mountFlag?: stri
   const server = new ServerApi({ ...connection, approval: undefined, isBulk: true });
   const found = await kvPath(server, path, mountFlag);
   const { api, folder, below } = await folderAt(server, found);
-  return { api, folder, namespace: `${connection.namespace ?? ""}/${below}`.split("/").filter(Boolean).join("/") };
+  return {
+    api,
+    folder,
+    below,
+    namespace: `${connection.namespace ?? ""}/${below}`.split("/").filter(Boolean).join("/"),
+  };
 }
 
-/** `below` is the part of the mount's path that names a namespace. */
 export async function folderAt(
   server: ServerApi,
   { mount, name, versioned }: KvPath,
-): Promise<Omit<OpenFolder, "namespace"> & { readonly below: string }> {
+): Promise<Omit<OpenFolder, "namespace">> {
   const below = mount.split("/").length > 2 ? ((await namespaceOf(server, mount)) ?? "") : "";
   const api = workflowApi(server, below);
   return { api, folder: folderOf({ mount: mount.slice(below.length), hasVersions: versioned }, name), below };

@@ -2,10 +2,10 @@
 import { formatDuration } from "@strongroom/runtime";
 import {
   deleteFolder,
-  described,
+  describedIn,
   type FolderDeletion,
   type FolderPlan,
-  obstacleOfDeletion,
+  obstaclesOfDeletion,
   planFolderDeletion,
   sharePath,
 } from "@strongroom/workflows/trash";
@@ -33,42 +33,50 @@ const DAY_SECONDS = 86_400;
 export async function deleteRecursively(context: Context, connection: Connection, options: Options): Promise<number> {
   const { terminal } = context;
   const { format } = options;
-  const { api, folder, namespace } = await openFolder(connection, options.path, options.mount);
-  const plan = await explained(planFolderDeletion(api, folder));
+  const { api, folder, namespace, below } = await openFolder(connection, options.path, options.mount);
+  const plan = await explained(planFolderDeletion(api, folder, below));
   const { secrets, shares = [] } = plan;
-  const planned = { folder: folder.path, secrets, shares: shares.map(described) };
+  const path = below + folder.path;
+  const planned = { folder: path, ...namesOf(plan, secrets, shares) };
   if (secrets.length + shares.length === 0) {
-    terminal.error(linesOf([`Nothing was changed: the folder ${folder.path} has no secrets.`]));
+    terminal.error(linesOf([`Nothing was changed: the folder ${path} has no secrets.`]));
     return print(context, format, { body: { data: planned }, table: () => "" });
   }
   if (format === "table") terminal.out(planText(plan));
   else if (!options.plan) terminal.error(planText(plan));
   warn(context, plan.notes);
   const isChecked = options.plan || (!options.yes && terminal.ask !== undefined);
-  const obstacle = isChecked ? await obstacleOfDeletion(api, plan) : undefined;
-  if (obstacle !== undefined) terminal.error(linesOf([`Not all of this is possible now: ${obstacle}`]));
+  const obstacles = isChecked ? await obstaclesOfDeletion(api, plan) : [];
+  terminal.error(linesOf(obstacles.map((each) => `Would not be deleted: ${each}`)));
   if (options.plan) {
     await print(context, format, { body: { data: planned }, table: () => "This is the plan. Nothing was changed.\n" });
-    return obstacle === undefined ? EXIT.ok : EXIT.remote;
+    return obstacles.length === 0 ? EXIT.ok : EXIT.remote;
   }
   if (!options.yes && terminal.ask === undefined && !plan.retentionSeconds)
     throw new LocalError("Nothing was changed. Without a terminal, confirm a deletion that may be final with -yes.");
-  if (!options.yes) await confirm(terminal, { question: `Delete ${folder.path}?` });
+  if (!options.yes) await confirm(terminal, { question: `Delete ${path}?` });
 
   const deletion = await explained(deleteFolder(api, plan));
-  const { deleted, ended } = deletion;
+  const { secrets: deleted, shares: ended } = namesOf(plan, deletion.deleted, deletion.ended);
   const failures = deletion.failures.map(({ what, error }) => `${what}: ${reasonOf(error)}`);
-  const counts = `${counted(deleted.length, "secret")} and ended ${counted(ended.length, "share")} of ${folder.path}`;
+  const counts = `${counted(deleted.length, "secret")} and ended ${counted(ended.length, "share")} of ${path}`;
   await print(context, format, {
-    body: { data: { ...planned, deleted, ended: ended.map(described), failures } },
+    body: { data: { ...planned, deleted, ended, failures } },
     table: () => linesOf([failures.length === 0 ? `Success! Deleted ${counts}` : `Deleted only ${counts}`]),
   });
   terminal.error(linesOf([...failures.map((each) => `Not deleted: ${each}`), ...undoLines(plan, deletion, namespace)]));
   return failures.length === 0 ? EXIT.ok : EXIT.remote;
 }
 
-function planText({ secrets, shares = [], retentionSeconds: seconds }: FolderPlan): string {
-  const steps = [...secrets.map((name) => `Delete ${name}`), ...shares.map((each) => `Remove ${described(each)}`)];
+/** Names secrets and shares with the namespace that was typed. */
+function namesOf(plan: FolderPlan, secrets: readonly string[], shares: FolderPlan["shares"] = []) {
+  return { secrets: secrets.map((name) => plan.below + name), shares: shares.map((each) => describedIn(plan, each)) };
+}
+
+function planText(plan: FolderPlan): string {
+  const { secrets, shares } = namesOf(plan, plan.secrets, plan.shares);
+  const seconds = plan.retentionSeconds;
+  const steps = [...secrets.map((name) => `Delete ${name}`), ...shares.map((each) => `Remove ${each}`)];
   if (seconds === undefined)
     return linesOf([...steps, "This token cannot tell whether the trash will keep the secrets."]);
   if (seconds === 0) return linesOf([...steps, "This server keeps no deletions, so the secrets are erased for good."]);
@@ -77,11 +85,8 @@ function planText({ secrets, shares = [], retentionSeconds: seconds }: FolderPla
 }
 
 /** The time in the line leaves out what was deleted in the folder before. */
-function undoLines(
-  { folder, retentionSeconds }: FolderPlan,
-  deletion: FolderDeletion,
-  namespace: string,
-): readonly string[] {
+function undoLines(plan: FolderPlan, deletion: FolderDeletion, namespace: string): readonly string[] {
+  const { folder, retentionSeconds } = plan;
   const { entries, deleted, ended } = deletion;
   const [first] = entries.toSorted((a, b) => Date.parse(a.deleted_time) - Date.parse(b.deleted_time));
   const hidden = deleted.length - entries.length;
@@ -95,7 +100,7 @@ function undoLines(
       : []),
     ...ended.map((each) => {
       const end = each.expiration === "" ? [] : [`expiration=${each.expiration}`];
-      return `A restore does not bring back ${described(each)}. This does: ${commandLine({ namespace }, ["write", "-f", sharePath(each), ...end])}`;
+      return `A restore does not bring back ${describedIn(plan, each)}. This does: ${commandLine({ namespace }, ["write", "-f", sharePath(each), ...end])}`;
     }),
   ];
 }

@@ -10,7 +10,7 @@ export const kvDelete: Command = defineApiCommand({
   usage: "[options] PATH",
   description: `Deletes the newest version of a secret, or the given ones. It prints the \`kv undelete\` that restores them. In a mount without versions (KV 1), it deletes the whole secret. ${UNDO_HELP}
 
-With -recursive it shows a plan, and then moves all secrets of a folder to the trash, with all their versions. It also ends the shares of the folder's viewers and editors. A protected folder stays protected.
+With -recursive it shows a plan, and then moves all secrets of a folder to the trash, with all their versions. It also ends the shares of the folder's viewers and editors. A protected folder stays protected. A secret that is refused does not stop the others: it is named, the shares stay, and the exit code is 2. -plan names the same refusals, with that exit code.
 
   strongroom kv delete secret/app
   strongroom kv delete -versions=1,2 secret/app
