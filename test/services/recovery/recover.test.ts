@@ -174,6 +174,8 @@ describe("a loaded snapshot", { timeout: 120_000 }, () => {
       kept: [],
       skipped: ["secret/app/deleted"],
       denied: [],
+      needs_approval: [],
+      held: [],
     });
     expect(await command("kv metadata get secret/app/a")).toContain("owner:ada");
     await command(`recover -snapshot-id=${id} -from=secret/app/ secret/copy/`);
