@@ -196,7 +196,16 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "offboard",
     "migrations",
   ],
-  "packages/workflows": ["api.ts", "responses.ts", "shares", "offboard", "trash", "promote", "settings"],
+  "packages/workflows": [
+    "api.ts",
+    "responses.ts",
+    "plan-check.ts",
+    "shares",
+    "offboard",
+    "trash",
+    "promote",
+    "settings",
+  ],
   "packages/api": [
     "body-memory.ts",
     "ceremony-views.ts",
