@@ -305,6 +305,7 @@ describe("kv promote", () => {
     const line = "kv promote -yes -missing secret/staging/db secret/prod/db";
     const { err } = await site.run({ line, token: await site.token("reader", { "secret/data/*": "read" }) });
     expect(err).toContain("permission denied (write 1: secret/data/prod/db)");
+    expect(err).toMatch(/policy explain .?secret\/data\/prod\/db.? update/);
   });
 
   it("exits with 3 while the change waits, and the last approval applies it", async () => {

@@ -36,6 +36,11 @@ const LOG_IN =
   "Log in with a token: strongroom login\nOr with a password: strongroom login -method=userpass username=NAME";
 export const TOKEN_ENDED: string = `The token in VAULT_TOKEN or ~/.vault-token is unknown or has expired. ${LOG_IN}\nA token of a namespace needs -namespace or VAULT_NAMESPACE.`;
 const EXPLAIN = "sys/policies/explain";
+const DENIED_WRITE = /^permission denied \(write \d+: (.+)\)$/;
+const BATCH_OPERATIONS: Readonly<Record<string, AclOperation>> = {
+  "batch-delete": "delete",
+  "batch-recover": "recover",
+};
 const LOGIN = /(?:^|\/)auth\/.{1,500}\/(?:login|oidc\/(?:auth_url|callback|poll))(?:\/|$)/;
 
 /** Returns the next step after an error response, if there is a usual one. */
@@ -73,6 +78,9 @@ function denialHint(refused: Refused, advice: Advice): string | undefined {
     return `The token's policies need update on ${EXPLAIN}, which the built-in policy "default" grants.`;
   // A refusal with its own reason is not about the rule of this path, which `policy explain` would show to allow the request.
   if (errors.some((each) => each.startsWith("permission denied: "))) return undefined;
-  const command = `strongroom policy explain ${namespace ? `-namespace=${shellQuoted(namespace)} ` : ""}${shellQuoted(path)}`;
-  return `See why with: ${command} ${operation}${operation === "update" ? "\nIf the path is new, ask about create." : ""}`;
+  // A request with many writes needs no rule itself, and names the write that lacks one.
+  const write = DENIED_WRITE.exec(errors.at(-1) ?? "")?.[1];
+  const asked = (write && BATCH_OPERATIONS[path.slice(path.lastIndexOf("/") + 1)]) || operation;
+  const command = `strongroom policy explain ${namespace ? `-namespace=${shellQuoted(namespace)} ` : ""}${shellQuoted(write ?? path)}`;
+  return `See why with: ${command} ${asked}${asked === "update" ? "\nIf the path is new, ask about create." : ""}`;
 }
