@@ -264,6 +264,7 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
   },
   invalid_request: {
     approvals_missing: "The held request needs more approvals.",
+    cannot_return: "No other restore would make this one possible, as when the name is in use again.",
     extension_not_allowed: "The SSH role does not allow an extension.",
     in_use: "A running program or a link uses the old path of a move. `force` moves the secrets anyway.",
     no_password_login: "An invitation needs a userpass auth method, and there is none at its path.",
@@ -280,6 +281,7 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
     root_namespace_only: "The endpoint belongs to the whole cluster, and the request names a namespace.",
     still_deleting: "The leases of a deleted namespace are still being revoked. Its restore works once they are gone.",
     too_many_requests: "Too many requests wait for approval.",
+    unknown_holder: "No person or group has the name that a share or a protection gives.",
     unknown_issuer: "No issuer of the PKI mount has signed the certificate.",
     unknown_request: "The namespace has no such request for approval. It may have expired.",
     unknown_snapshot: "No snapshot with this ID is loaded.",

@@ -4,6 +4,7 @@ import { LogicalError } from "@strongroom/runtime";
 /** Tells apart the refusals that a client can act on. `error-meanings.ts` of the API must describe each. */
 export type RefusalSubcode =
   | "approvals_missing"
+  | "cannot_return"
   | "extension_not_allowed"
   | "in_use"
   | "no_password_login"
@@ -16,7 +17,7 @@ export type RefusalSubcode =
   | "root_namespace_only"
   | "still_deleting"
   | "too_many_requests"
-  | `unknown_${"issuer" | "request" | "snapshot"}`;
+  | `unknown_${"holder" | "issuer" | "request" | "snapshot"}`;
 
 /** Returns the error for a request that a role or other stored state does not allow. */
 export function refused(message: string, subcode?: RefusalSubcode): LogicalError {

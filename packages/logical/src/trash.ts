@@ -66,7 +66,10 @@ export function trashRuleOf(route: Route, operation: Operation): TrashRule | und
 
 /** The error of a restore that would overwrite something. */
 export function nameTaken(what = "the name"): LogicalError {
-  return refused(`${what} is in use again, and a restore never overwrites: delete or rename the new object first`);
+  return refused(
+    `${what} is in use again, and a restore never overwrites: delete or rename the new object first`,
+    "cannot_return",
+  );
 }
 
 /** Returns `current` with an item of `before` at its old place: after the items that preceded it, and before all others. */

@@ -17,6 +17,8 @@ export type Prospect =
 export interface PlanOptions {
   /** Also tries each write by itself, with its real body. Otherwise only rights, gates and protections are checked. */
   readonly rehearses?: boolean;
+  /** The subcode of a refusal that an earlier step of the run removes. A rehearsal ends there, and the rights decide. */
+  readonly expects?: string | undefined;
   /** True if the run lets the server hold these requests. Otherwise a needed approval refuses it. */
   readonly canWait?: boolean;
 }
@@ -30,6 +32,7 @@ const MAX_REQUESTS = 500;
 
 interface Result {
   readonly refusal: string;
+  readonly subcode?: string;
   readonly needs_approval?: boolean;
 }
 
@@ -49,7 +52,7 @@ export async function checkPlan(
 export async function prospectsOf(
   api: Api,
   calls: readonly PlannedCall[],
-  { rehearses = false, canWait = false }: PlanOptions = {},
+  { rehearses = false, canWait = false, expects }: PlanOptions = {},
 ): Promise<readonly Prospect[]> {
   const prospects: Prospect[] = [];
   const size = rehearses ? 1 : MAX_REQUESTS;
@@ -60,7 +63,10 @@ export async function prospectsOf(
     const { results = [] } = (reply?.data ?? {}) as { readonly results?: readonly Result[] };
     for (const [index, call] of requests.entries()) {
       const result = results[index];
-      prospects.push(result === undefined ? await byCapabilities(api, call) : prospectOf(call, result, canWait));
+      if (result === undefined) prospects.push(await byCapabilities(api, call));
+      else if (expects !== undefined && result.subcode === expects)
+        prospects.push(...(await prospectsOf(api, [call], { canWait })));
+      else prospects.push(prospectOf(call, result, canWait));
     }
   }
   return prospects;

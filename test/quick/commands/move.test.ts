@@ -251,6 +251,9 @@ describe("kv move -plan", () => {
 
       Needs -force:
         1 running program uses secret/shop/db: web-1/shop.
+
+      Prevents the move:
+        secret/shop/ is protected, and only a login can ask for approval. In an emergency, a token with sudo passes with a reason: -emergency=REASON, or the header Strongroom-Emergency.
       exit 2"
     `);
     expect(await site.get("shop/db")).toEqual({ password: "one" });
@@ -269,6 +272,9 @@ describe("kv move -plan", () => {
 
       Needs -force:
         1 running program uses secret/shop/db.
+
+      Needs approval:
+        This change needs approval. Give its reason with -approval-reason.
 
       Not looked at:
         The names of the programs need read on sys/consumers/secret/shop/db.

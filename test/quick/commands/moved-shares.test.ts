@@ -174,7 +174,7 @@ describe("kv move", () => {
     for (const [top, denied] of ["in/*", "in/other"].entries()) {
       await site.run(`kv put secret/t${top}/in/${name} a=b`);
       const { err, code } = await move(`@in/${name} @${name}`, tokens.admin, ["editor:ann"], { [denied]: RULES.deny });
-      expect([code, err.includes(REFUSED)], err).toEqual(top === 0 ? [1, true] : [0, false]);
+      expect([code, err.includes(REFUSED)], err).toEqual(top === 0 ? [2, true] : [0, false]);
     }
   });
 });

@@ -229,6 +229,9 @@ describe("kv unshare", () => {
       "$ kv unshare -plan secret/shop ann
       Remove ann as viewer of secret/shop/
       This is the plan. Nothing was changed.
+      Its result would be:
+      Ended: the present shares, policies and credentials of ann do not reach secret/shop/.
+      Not checked: rights to make credentials or change policies, and credentials of others.
       Replace, because ann has read or written these:
         secret/shop/db
         secret/shop/prod/db"
@@ -469,7 +472,7 @@ describe("the shares of a folder", () => {
       ! Changes in secret/shop/prod/ need approval, and those of secret/shop/free would not.
       ! Nothing was moved. Choose an empty destination that has the same approvers and the same restrictions in policies.
       ! To move anyway, give -shares=take or -shares=leave.
-      exit 1
+      exit 2
       $ secrets move -emergency=now secret/ kv/
       ! POST sys/remount: 400 * these policies restrict shared folders of secret/, and would no longer: closed. Add their rules for the new paths first, or end these shares
       exit 2"

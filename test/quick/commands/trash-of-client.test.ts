@@ -111,7 +111,7 @@ describe("trash restore -since -by", () => {
       This command does not undo these other writes of the client:
         2030-01-01T00:00:00Z update secret/destroy/db
       This is the plan. Nothing was changed.
-      exit 3
+      exit 2
       $ trash restore -since=10m -by=terraform
       ! Not restored: the policy sys/policies/acl/b (ID <id>): the name is in use again, and a restore never overwrites: delete or rename the new object first
       Restore the policy sys/policies/acl/b

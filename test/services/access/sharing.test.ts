@@ -144,7 +144,7 @@ describe("sharing at a terminal", () => {
     await done("kv share secret/live anna editor");
     expect(await done("kv protect secret/live boris")).toContain("Nobody writes directly in secret/live/.");
     expect(await root("kv move secret/live/db secret/open/db")).toMatchObject({
-      code: 1,
+      code: 2,
       err: expect.stringContaining("need approval"),
     });
     expect(await done("kv move -emergency=now secret/live/ secret/prod/")).toContain(

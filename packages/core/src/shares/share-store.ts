@@ -122,12 +122,14 @@ export class ShareStore implements ShareSource {
   /** Finds the shares of a token, as if it also had `assumed`, or only those without an end. It guards nothing. */
   heldBy(
     tx: Transaction,
-    subject: ShareSubject & { readonly onlyLasting?: true },
+    subject: ShareSubject & { readonly onlyLasting?: true; readonly without?: readonly Share[] | undefined },
     assumed: readonly Share[] = [],
   ): Held & { readonly rulesOf: () => readonly PathRule[] } {
-    const { home, onlyLasting } = subject;
+    const { home, onlyLasting, without = [] } = subject;
     const own = inNamespace(tx, home, () => tx.unguarded(() => this.#ofSubject(tx, subject)));
-    const all = [...own, ...assumed].filter(({ endMs }) => !onlyLasting || endMs === undefined);
+    const all = [...own, ...assumed].filter(
+      (share) => (!onlyLasting || share.endMs === undefined) && !without.some((each) => isSameShare(each, share)),
+    );
     const [mounts, known] = [this.#parts.mounts.all(tx, "read"), this.#knownIn(tx, home)];
     const parts = [...Map.groupBy(all, ({ mountUuid }) => mountUuid)].flatMap(([uuid, shares]) => {
       const mount = mounts.enabled(uuid);

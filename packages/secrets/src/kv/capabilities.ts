@@ -25,7 +25,8 @@ export function isWithheld(others: OtherPaths, capability: Capability, { folder,
 /** Throws `LogicalError` permission_denied unless the token has the capability on the path. */
 export function requireCapability(others: OtherPaths, capability: Capability, path: EndpointPath): void {
   if (isGranted(others, capability, path)) return;
-  throw denied(`this token needs the capability "${capability}" on ${shown(path)}`);
+  const limit = isWithheld(others, capability, path) ? "" : ", without a gate or a limit on its parameters";
+  throw denied(`this token needs the capability "${capability}" on ${shown(path)}${limit}`);
 }
 
 /** Declares an operation on one endpoint of a secret. `name` may end in `*`. */

@@ -21,6 +21,8 @@ export interface Transferred {
   readonly warnings: readonly string[];
   /** False if the source has nothing. */
   readonly isFound: boolean;
+  /** True if a move in steps has left secrets in the trash for a further request. */
+  readonly isIncomplete?: boolean;
 }
 
 /** Throws `LogicalError` if one of the secrets is refused. */

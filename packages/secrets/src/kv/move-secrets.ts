@@ -1,6 +1,7 @@
 /** Moves secrets with every version and all that belongs to them, or refuses before it changes anything (ADR 137). */
 import {
   denied,
+  flatMapPaced,
   type MountTrash,
   type MoveFinding,
   type MovePlan,
@@ -8,9 +9,11 @@ import {
   refused,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { LIMITS } from "@strongroom/storage";
 import type { Move, MoveStep, SurveyScope } from "./belonging.ts";
 import { BELONGINGS } from "./belongings.ts";
 import { changeOf } from "./changes.ts";
+import { keptVersions, movesAlone } from "./command-size.ts";
 import { requireShown, takesDeleted } from "./copy-access.ts";
 import { plannedShares, recordTransfer, type Transferred, versionsOf, writeSecrets } from "./copy-secrets.ts";
 import { KvRows } from "./kv-rows.ts";
@@ -38,7 +41,26 @@ export async function surveyMove(scope: SurveyScope, trash: MountTrash | undefin
 export async function describeMove(context: RequestContext, transfer: Transfer, survey: MoveSurvey): Promise<MovePlan> {
   const { plan, findings } = await planMove(context, transfer, survey);
   const counts = { secrets: plan.secrets.length, versions: versionsOf(plan), skipped: plan.skipped };
-  return { counts, fits: plan.size.fits, findings };
+  return { counts, fits: plan.size.fits, findings: [...findings, ...(await oversized(context, plan))] };
+}
+
+/** Names the secrets that could not even move one by one. */
+async function oversized(context: RequestContext, { secrets, target, size }: TransferPlan): Promise<MoveFinding[]> {
+  const rows = KvRows.of(context);
+  const findings: MoveFinding[] = [];
+  for (const { name, key, metadata } of size.fits ? [] : secrets) {
+    const numbers = keptVersions(metadata);
+    await context.storage.pacer.step(numbers.length);
+    const fits = (sizes: readonly number[]): boolean =>
+      movesAlone(target.mount.path + key, [metadata.customMetadata.length, ...sizes]);
+    // Most secrets fit whatever their versions hold, and so need not be read.
+    if (fits(numbers.map(() => LIMITS.rowBytes))) continue;
+    if (fits(await flatMapPaced(context.storage.pacer, numbers, (number) => [rows.data(name, number).length])))
+      continue;
+    const text = `${context.mount.path}${name} is too large for one request: destroy some of its versions.`;
+    findings.push({ kind: "size", outcome: "refused", text });
+  }
+  return findings;
 }
 
 /** `survey` is undefined in a batch. Throws `LogicalError`. */
@@ -48,7 +70,7 @@ export async function moveSecrets(
   { survey, isForced }: { readonly survey: MoveSurvey | undefined; readonly isForced: boolean },
 ): Promise<Transferred> {
   const { storage, nowMs } = context;
-  const { plan, steps, findings, trashNames } = await planMove(context, transfer, survey);
+  const { plan, steps, findings, trashNames, isIncomplete } = await planMove(context, transfer, survey);
   const told = (outcome: MoveFinding["outcome"]) => sentencesOf(findings.filter((each) => each.outcome === outcome));
   const [denial, obstacle, inUse] = [told("denied"), told("refused"), told("in_use")];
   if (denial !== undefined) throw denied(`nothing was moved. ${denial}`);
@@ -60,8 +82,7 @@ export async function moveSecrets(
   const rows = KvRows.of(context);
   for (const { name, metadata } of plan.secrets) {
     await storage.pacer.step();
-    for (const number of metadata.versions.versions())
-      if (metadata.versions.get(number)?.destroyed === false) rows.deleteData(name, number);
+    for (const number of keptVersions(metadata)) rows.deleteData(name, number);
     rows.deleteMetadata(name);
   }
   const removed = ({ name, metadata: before }: PlannedSecret) =>
@@ -78,7 +99,7 @@ export async function moveSecrets(
   plan.target.storage.log?.add(logged, context);
   const limits = sentencesOf(findings.filter(({ kind }) => kind === "max_versions"));
   warnings.push(...[limits, inUse].filter((each) => each !== undefined), ...(await moveShares()));
-  return { counts, warnings, isFound: hasMoved || counts.skipped > 0 };
+  return { counts, warnings, isFound: hasMoved || counts.skipped > 0, isIncomplete };
 }
 
 async function planMove(context: RequestContext, transfer: Transfer, survey: MoveSurvey | undefined) {
@@ -100,15 +121,20 @@ async function planMove(context: RequestContext, transfer: Transfer, survey: Mov
   );
   const trashed = [...(survey?.trashed ?? []), ...justDeleted];
   const trashNames = new Map<string, string>();
-  steps.push(
-    await planTrashMove(move, trashed, (names) => {
+  const { isIncomplete, ...ofTrash } = await planTrashMove(move, {
+    listed: trashed,
+    size: plan.size,
+    isInSteps: transfer.isInSteps === true,
+    requireAccess(names) {
       const route = checkedRoute(context, transfer, { ...names, target, hasVersions: true });
       requireShown(others, route.source);
       takesDeleted(others, route);
       trashNames.set(names.name, names.key);
-    }),
-  );
-  return { plan, steps, trashNames, findings: [...ofVersions, ...steps.flatMap(({ findings }) => findings)] };
+    },
+  });
+  steps.push(ofTrash);
+  const findings = [...ofVersions, ...steps.flatMap((step) => step.findings)];
+  return { plan, steps, trashNames, findings, isIncomplete };
 }
 
 /** A secret gets the limit of its old engine as its own, if the next write in the new one would drop its history. */

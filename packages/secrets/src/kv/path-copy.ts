@@ -54,6 +54,11 @@ const OPTIONS = {
     type: "bool",
     description: "If true, secrets move although a running program or the link of a folder above uses their old path.",
   },
+  in_steps: {
+    type: "bool",
+    description:
+      'If true, a moved folder takes only as many of its secrets in the trash as fit. Repeat the request while its response has "incomplete".',
+  },
 } as const satisfies FieldSchemas;
 
 /** A plan also serves a move in several requests. */
@@ -106,11 +111,13 @@ function endpointOf<S extends typeof OPTIONS>(
           const transfer = {
             ...transferOf(context, kind, question, listing),
             leavesShares: given.get("leave_shares") === true,
+            isInSteps: given.get("in_steps") === true,
           };
-          const { counts, warnings, isFound } = await (kind === "copy"
+          const { counts, warnings, isFound, isIncomplete } = await (kind === "copy"
             ? copySecrets(context, transfer)
             : moveSecrets(context, transfer, { survey, isForced: given.get("force") === true }));
-          return isFound ? withWarnings({ kind: "data", data: { ...counts } }, warnings) : { kind: "not-found" };
+          const data = { ...counts, ...(isIncomplete && { incomplete: true }) };
+          return isFound ? withWarnings({ kind: "data", data }, warnings) : { kind: "not-found" };
         },
       },
     },

@@ -1,19 +1,19 @@
 /** Selects the secrets of a copy or a move, and checks the client's rights for each. It writes nothing. */
-import { type Mounted, type MountInfo, type OtherPaths, type RequestContext, refused } from "@strongroom/logical";
+import {
+  flatMapPaced,
+  type Mounted,
+  type MountInfo,
+  type OtherPaths,
+  type RequestContext,
+  refused,
+} from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { LIMITS } from "@strongroom/storage";
+import { CommandSize } from "./command-size.ts";
 import { type Route, requireEndpoint, requireSource, type TransferKind, takesDeleted } from "./copy-access.ts";
 import { isDeleted, readsAsDeleted } from "./find-version.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { requireCreate, type StoredVersion } from "./store-versions.ts";
-
-/** Leaves room for the other rows of the request. */
-const ROWS_MAX = LIMITS.mutations - 96;
-const BYTES_MAX = LIMITS.commandBytes - 256 * 1024;
-/** At most what a row takes besides its path and value, and what each segment adds to its key and guard. */
-const ROW_BYTES = 256;
-const SEGMENT_BYTES = 32;
 
 export interface Transfer {
   readonly kind: TransferKind;
@@ -26,6 +26,8 @@ export interface Transfer {
   /** Leaves out names that are taken instead of refusing the request. */
   readonly skipExisting: boolean;
   readonly leavesShares: boolean;
+  /** A move of a folder takes only as many secrets from the trash as fit. */
+  readonly isInSteps?: boolean;
 }
 
 export interface PlannedSecret {
@@ -81,12 +83,14 @@ export async function planTransfer(context: RequestContext, transfer: Transfer):
     const withheld = new Set(deleted.length === 0 || takesDeleted(others, route) ? [] : deleted);
     size.add(target.mount.path + key, metadata.customMetadata.length);
     size.addName(name);
-    const versions = records.map((each): StoredVersion => {
-      const { number, record } = each;
-      if (record.destroyed || withheld.has(each)) return { record: { ...record, destroyed: true }, json: undefined };
+    const kept = records.map((each) =>
+      withheld.has(each) ? { ...each, record: { ...each.record, destroyed: true } } : each,
+    );
+    const versions = await flatMapPaced(context.storage.pacer, kept, ({ number, record }): StoredVersion[] => {
+      if (record.destroyed) return [{ record, json: undefined }];
       const json = size.fits ? from.data(name, number) : undefined;
       size.add(target.mount.path + key, json?.length ?? 0);
-      return { record, json };
+      return [{ record, json }];
     });
     plan.secrets.push({ name, key, shownAs: route.target.shownAs, metadata, versions });
     plan.withheld += withheld.size;
@@ -117,38 +121,6 @@ export function checkedRoute(
   requireCreate(others, target, { key, shownAs });
   requireSource(others, route, secret.hasVersions);
   return route;
-}
-
-/** Finds early what no command can hold. */
-class CommandSize {
-  /** Rows that are changed for each one that is written: a move also deletes the original. */
-  readonly #count: number;
-  #rows = 0;
-  #bytes = 0;
-
-  constructor(kind: TransferKind) {
-    this.#count = kind === "move" ? 2 : 1;
-  }
-
-  get fits(): boolean {
-    return this.#rows <= ROWS_MAX && this.#bytes <= BYTES_MAX;
-  }
-
-  /** Counts a row, if it has any bytes, and the rows of its job. */
-  addWithJob(path: string, valueBytes: number): void {
-    if (valueBytes > 0) for (const bytes of [valueBytes, 0, 0, 0]) this.add(path, bytes);
-  }
-
-  /** Counts a name in the record of the move, which is stored under both ends. */
-  addName(name: string): void {
-    this.#bytes += 2 * Buffer.byteLength(JSON.stringify(name));
-  }
-
-  add(path: string, valueBytes: number): void {
-    const count = this.#count;
-    this.#rows += count;
-    this.#bytes += valueBytes + count * (ROW_BYTES + path.split("/").length * SEGMENT_BYTES + path.length * 3);
-  }
 }
 
 /** Returns the versioned KV mount that serves a path. Throws `LogicalError` if there is none. */

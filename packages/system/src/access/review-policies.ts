@@ -45,10 +45,10 @@ export class ReviewPolicies {
 
   /** Returns the relevant part of the shares that a holder has with these policies, in the form of a policy. */
   sharesOf(holder: Pick<Holder, "entity" | "templates" | "ceiling">, policies: readonly string[]): readonly Policy[] {
-    const { services, tx } = this.#review;
+    const { services, tx, endedShares: without } = this.#review;
     if (!services.shares.isUsed(tx, this.#home)) return [];
     const identity = holder.ceiling === undefined ? holder : EMPTY_IDENTITY;
-    const { digest, rulesOf } = services.shares.heldBy(tx, { home: this.#home, policies, identity });
+    const { digest, rulesOf } = services.shares.heldBy(tx, { home: this.#home, policies, identity, without });
     if (digest !== "" && !this.#shares.has(digest)) {
       const rules = rulesOf();
       tx.pacer.charge(rules.length);

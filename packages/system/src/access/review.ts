@@ -3,6 +3,7 @@
  * its request's deadline.
  */
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import type { Share } from "@strongroom/core/shares";
 import { LogicalError, type Pacer, refused } from "@strongroom/logical";
 import { Budget } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -31,6 +32,8 @@ export interface Review {
   readonly tx: Transaction;
   readonly nowMs: number;
   readonly pacer: Pacer;
+  /** The review judges as if these shares had ended. */
+  readonly endedShares?: readonly Share[];
 }
 
 type Context = Pick<SystemContext, "transaction" | "namespace" | "token" | "nowMs">;

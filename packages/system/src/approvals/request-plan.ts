@@ -52,7 +52,7 @@ export function requestPlanPath(): SystemPath {
     synopsis: "The plan of any requests.",
     description:
       'It needs no rule of its own. In each of the "results", "refusal" has the error that policies, gates and protections would give ' +
-      'the request now. If that is empty, "needs_approval" says whether it would be held.',
+      'the request now, perhaps with its "subcode". If that is empty, "needs_approval" says whether it would be held.',
   });
 }
 
@@ -71,7 +71,8 @@ function callsOf(given: JsonNode | undefined, rehearses: boolean): readonly Plan
       throw invalid(`request ${index + 1} needs a path, and one of the operations ${OPERATIONS.join(", ")}`);
     checkWritePath(path, index);
     const contentType = operation === "patch" ? "application/merge-patch+json" : "application/json";
-    return { operation, path, query: new Map(), body: member("body")?.bytes(), contentType, rehearses };
+    const body = member("body")?.bytes();
+    return { operation, path, query: new Map(), ...(body && { body }), contentType, rehearses };
   });
 }
 

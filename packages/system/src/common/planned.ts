@@ -19,7 +19,10 @@ export async function plannedData(context: SystemContext, check: () => Promise<J
       error instanceof TooLargeError ||
       (error instanceof LogicalError && error.code !== "overloaded");
     if (!isRefusal) throw error;
-    return { refusal: plainMessage(error) };
+    return {
+      refusal: plainMessage(error),
+      ...(error instanceof LogicalError && error.subcode && { subcode: error.subcode }),
+    };
   } finally {
     context.transaction.discardWrites();
   }

@@ -36,7 +36,7 @@ export function trashedEntityAliasKind(
       const name = reportedName(services, context, alias);
       if ((entities.byAliasName(tx, name) ?? entities.byAliasId(tx, alias.id)) !== undefined) throw nameTaken();
       if (owner.aliases.some(({ mountAccessor }) => mountAccessor === alias.mountAccessor))
-        throw refused("the entity has another alias of this auth method: delete that one first");
+        throw refused("the entity has another alias of this auth method: delete that one first", "cannot_return");
       if (!owner.disabled) admitName(services, tx, name, false);
       const aliases = [...owner.aliases, { ...alias, ...boundByCaller(context) }];
       entities.save(tx, owner, { ...owner, aliases }, bindingCheck(services, context, "entity"));
@@ -59,7 +59,8 @@ export function trashedGroupAliasKind(services: Services): TrashKind<TrashedAlia
       if (owner === undefined) throw refused(`its group is deleted: restore identity/group/id/${ownerId} first`);
       const name = reportedName(services, context, alias);
       if ((groups.byAliasName(tx, name) ?? groups.byAliasId(tx, alias.id)) !== undefined) throw nameTaken();
-      if (owner.alias !== undefined) throw refused("the group has another alias: delete that one first");
+      if (owner.alias !== undefined)
+        throw refused("the group has another alias: delete that one first", "cannot_return");
       groups.save(tx, owner, { ...owner, alias }, bindingCheck(services, context, "group"));
       return {
         gains: [{ who: `members of ${alias.name}`, what: `group ${owner.name}` }],

@@ -69,7 +69,7 @@ export function movePlanPath(services: Services): SystemPath {
     description:
       "It needs no rule of its own, and changes nothing. A token without the rights for the move learns only which one it lacks. Each of `findings` has a `kind`, a `text` and an " +
       "`outcome`: moves, stays, ends, in_use (the move needs force), denied, refused, or unseen (the token may not look at it). " +
-      "`atomic` is false if the versions exceed one request.",
+      "`atomic` is false if the versions, with those in the trash, exceed one request. sys/request-plan tells of gates and protections.",
   });
 }
 
@@ -81,7 +81,7 @@ async function planOf(services: Services, context: SystemContext, question: Move
   const source = trimAround(from?.folder ?? "", "/");
   if (
     from === undefined ||
-    others.permission(trimAround(`${from.mount.info.path}move/${source}`, "/"), "update") !== "always"
+    others.permission(trimAround(`${from.mount.info.path}move/${source}`, "/"), "update") === "never"
   )
     throw denied('this token needs the capability "update" on move/ of the source, in a KV engine with versions');
   const { backend, info } = from.mount;

@@ -39,7 +39,7 @@ export function trashedMountKind(services: ReviewServices, category: MountCatego
     async restore(context, { uuid }, to) {
       const { transaction: tx } = context;
       const trashed = mounts.table(tx, "write").state.trashed.find((entry) => entry.uuid === uuid);
-      if (trashed === undefined) throw refused("the mount has been erased");
+      if (trashed === undefined) throw refused("the mount has been erased", "cannot_return");
       const at = to === undefined ? trashed.path : mountPathOf(category, to);
       checkReserved(category, at, "mount");
       checkOutsideChildren(namespaces, tx, at);
@@ -80,7 +80,10 @@ export function attachMounts(
     const conflict = findConflict(state.mounts, path);
     if (conflict !== undefined) {
       const advice = `disable that mount, or restore this one at another path with "to"`;
-      throw refused(`the path is in use by ${conflict.path}, and a restore never overwrites: ${advice}`);
+      throw refused(
+        `the path is in use by ${conflict.path}, and a restore never overwrites: ${advice}`,
+        "cannot_return",
+      );
     }
     // An import can give a mount the accessor that it had at the source.
     if (accessors.has(accessor)) throw nameTaken(`the accessor ${accessor}`);

@@ -56,7 +56,7 @@ export function trashedNamespaceKind(services: Services, onRestore: NamespaceHoo
     noun: "namespace",
     along: "All its mounts, secrets, policies and identities go with it. Its tokens and leases are revoked for good.",
     restore({ transaction: tx }, { id, name, hasSeal, mountUuids }) {
-      if (!trashedNamespaces.has(tx, id)) throw refused("the namespace has been erased");
+      if (!trashedNamespaces.has(tx, id)) throw refused("the namespace has been erased", "cannot_return");
       namespaces.tree(tx, "write");
       const holder = childNamed(services, tx, name);
       if (holder?.closing) throw refused("the namespace's leases are still being revoked: try again", "still_deleting");

@@ -9,8 +9,9 @@ import {
   type Target,
   takesPolicy,
 } from "@strongroom/core/endpoint";
+import type { Share } from "@strongroom/core/shares";
 import type { Standing } from "@strongroom/core/standing";
-import type { LogicalResponse } from "@strongroom/logical";
+import { invalidField, type LogicalResponse } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
 import {
   type Asked,
@@ -29,11 +30,12 @@ import { PathQuestion } from "../access/path-question.ts";
 import { PatternQuestion } from "../access/pattern-question.ts";
 import { ASKED_OPERATIONS, locatePath, sentAs } from "../access/policy-body.ts";
 import { ProtectedAccess } from "../access/protected-access.ts";
-import { queuedReview, type ReviewServices } from "../access/review.ts";
+import { queuedReview, type Review, type ReviewServices } from "../access/review.ts";
 import { namedSecret } from "../access/secret-names.ts";
 import { hasWildcards, reachedParts } from "../access/standing-holders.ts";
 import { type ReviewParts, TwinGates } from "../access/twin-gates.ts";
 import { inEachMount, storedAt } from "../access/typed-paths.ts";
+import { lookUp, requireNamed } from "../shares/named-share.ts";
 
 /** What one holder may do, as the response has it. */
 interface Answer {
@@ -53,6 +55,8 @@ interface Inquiry {
   readonly ofStanding: (standing: Standing) => Answer | undefined;
   readonly reachesMount: (mount: string) => boolean;
 }
+
+const ENDED_SHARES_MAX = 1000;
 
 export function policiesWhoCanPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
@@ -74,6 +78,11 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
       },
       client: CLIENT_FIELD,
       with_disabled: { type: "bool", description: "Judge disabled entities as if they were enabled.", default: false },
+      without_shares: {
+        type: "string-slice",
+        size: "large",
+        description: `Judge as if these shares had ended, at most ${ENDED_SHARES_MAX}. Each is a path below sys/shares/.`,
+      },
     },
     operations: {
       update: {
@@ -82,7 +91,8 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
         prepare: async (context, fields) => {
           const first = askedOf(fields.get("path"), fields.get("operation"));
           const further = furtherQuestions(fields.get("further") ?? []);
-          return await queuedReview(services, context, async (review) => {
+          return await queuedReview(services, context, async (present) => {
+            const review = { ...present, endedShares: sharesNamed(present, fields.get("without_shares") ?? []) };
             const even = fields.get("with_disabled") ? "disabled" : undefined;
             const list = await HolderList.open(review, context, fields.get("client"), even);
             const parts = { review, systems: systems(), list };
@@ -106,6 +116,12 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
       "Each comes with the rules that grant the operation, and for a pattern with the parts that it reaches. The warnings " +
       'name what is not listed. "verdict" answers whether the list has all holders of this namespace and those below it.',
   });
+}
+
+/** Throws `LogicalError`. */
+function sharesNamed(review: Review, paths: readonly string[]): readonly Share[] {
+  if (paths.length > ENDED_SHARES_MAX) throw invalidField(`without_shares takes at most ${ENDED_SHARES_MAX} shares`);
+  return paths.flatMap((path) => lookUp(review, requireNamed(review, path)).stored);
 }
 
 /** Returns the paths of the API that a typed path stands for. If there are several, all are patterns. */

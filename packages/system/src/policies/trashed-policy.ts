@@ -34,7 +34,8 @@ export function trashedPolicyKind(services: Services): TrashKind<TrashedPolicy> 
     async restore(context, { name, policy, history }) {
       const { transaction: tx, nowMs } = context;
       if (services.policies.exists(tx, name)) throw nameTaken();
-      if ((policy.expiresMs ?? Number.POSITIVE_INFINITY) <= nowMs) throw refused("the policy has expired meanwhile");
+      if ((policy.expiresMs ?? Number.POSITIVE_INFINITY) <= nowMs)
+        throw refused("the policy has expired meanwhile", "cannot_return");
       const gains = new Gains(services, context);
       await gains.addHoldersOf(name);
       new VersionedPolicy(services, tx, name, nowMs).revive(history);

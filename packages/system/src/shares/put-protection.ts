@@ -106,7 +106,7 @@ function approverNamed(scope: Scope, name: string, before: readonly CurrentHolde
   const holder = findHolder(scope, name);
   if (holder?.kind === "policy") throw invalidField("an approver is a person or a group");
   if (holder && (holder.state !== "deleted" || before.some(({ id }) => id === holder.id))) return holder;
-  throw refused(`no person or group of this namespace is named ${JSON.stringify(name)}`);
+  throw refused(`no person or group of this namespace is named ${JSON.stringify(name)}`, "unknown_holder");
 }
 
 function requireReachable(holders: readonly CurrentHolder[], approvals: number): void {
@@ -130,7 +130,8 @@ async function writersOf(
   for (const name of names) {
     await scope.tx.pacer.step(before.length);
     const [writer, other] = writersNamed(scope, name, { present: before, home });
-    if (writer === undefined) throw refused(`no person, group or policy is named ${JSON.stringify(name)}`);
+    if (writer === undefined)
+      throw refused(`no person, group or policy is named ${JSON.stringify(name)}`, "unknown_holder");
     if (other !== undefined)
       throw refused(`${JSON.stringify(name)} has several meanings: put person:, entity: or group: before it`);
     if (!writers.some((each) => isSameWriter(scope, each, writer))) writers.push(writer);

@@ -67,7 +67,7 @@ export async function storeShare(
   if (role === "proposer") requireProposable(context, named);
   if (role === "approver") requireProtectable(services, context);
   const { holder, stored } = lookUp({ services, tx }, named);
-  if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
+  if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named), "unknown_holder");
   await requireOtherNames(services, context, named, { holder, operation: "update" });
   const { kind, id, name } = holder;
   if (role === "approver" && (askedMs !== undefined || kind === "policy"))

@@ -77,7 +77,7 @@ export async function requireApproval(api: Api, wish: ProtectionWish): Promise<O
   if (protections === undefined) return await nameOneByOne(api, wish, steps, notes);
   const names = given.length > 0 ? given.map(({ key }) => key) : undefined;
   const change = { approvers: names, approvals: wish.approvals, direct };
-  if (wish.plans) notes.push(...(await planProtection(api, folder, change)));
+  if (wish.plans) notes.push(...(await planProtection(api, folder, change, [...approvers, ...writers])));
   else await sendProtection(api, folder, change);
   return { steps: [...steps.map(({ text }) => text), ...texts], notes };
 }

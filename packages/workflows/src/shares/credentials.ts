@@ -1,5 +1,6 @@
 /** The tokens and roles of an application, which all hold its policy. */
 import { type Api, orDenied, write } from "../api.ts";
+import { checkPlan } from "../plan-check.ts";
 import type { NamedHolder } from "../responses.ts";
 import type { Share, Step } from "./share.ts";
 
@@ -38,5 +39,6 @@ export function applicationEnd(api: Api, shares: readonly Share[], name: string)
     for (const path of paths) warnings = (await api.send({ operation: "delete", path }))?.warnings ?? [];
     return warnings;
   };
-  return { text: `End the credentials of ${name}`, run };
+  const calls = [...paths].map((path) => ({ operation: "delete", path }) as const);
+  return { text: `End the credentials of ${name}`, check: () => checkPlan(api, calls, { rehearses: true }), run };
 }

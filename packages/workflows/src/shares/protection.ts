@@ -1,7 +1,7 @@
 /** The protection of a folder as one object, and the request that changes it. */
 import { type Api, type Call, remove, write } from "../api.ts";
 import { checkPlan } from "../plan-check.ts";
-import { named, type Protection, type Recipient, recipientOf } from "./share.ts";
+import { named, type Protection, type Recipient, recipientOf, rehearsalFor } from "./share.ts";
 
 export interface ProtectionChange {
   /** The names for the server. The present ones stay without them. */
@@ -29,11 +29,16 @@ export async function sendProtection(api: Api, folder: string, change?: Protecti
   await (change === undefined ? remove(api, path) : write(api, path, change));
 }
 
-/** Works like `checkPlan`, for the request of `sendProtection`. */
-export function planProtection(api: Api, folder: string, change?: ProtectionChange): Promise<readonly string[]> {
+/** Works like `checkPlan`, for the request of `sendProtection`. `recipients` are those that `change` names. */
+export function planProtection(
+  api: Api,
+  folder: string,
+  change?: ProtectionChange,
+  recipients: readonly Recipient[] = [],
+): Promise<readonly string[]> {
   const path = pathOf(folder);
   const call: Call = change === undefined ? { operation: "delete", path } : { operation: "update", path, body: change };
-  return checkPlan(api, [call], { rehearses: true, canWait: true });
+  return checkPlan(api, [call], { ...rehearsalFor(recipients), canWait: true });
 }
 
 /** A pass of a protection, as `sys/approvals` tells its approvers. */

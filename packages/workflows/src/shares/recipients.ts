@@ -1,6 +1,7 @@
 /** Finds the person or group that a name stands for. */
 import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { type Api, hasStatus, list, orDenied, read, SharingError, write } from "../api.ts";
+import { prospectsOf } from "../plan-check.ts";
 import { loginName } from "./directory.ts";
 import { type HolderBody, listShares, type RunOptions } from "./share.ts";
 
@@ -11,9 +12,16 @@ export interface LoginMount {
   readonly accessor: string;
 }
 
+interface User {
+  readonly mount: LoginMount;
+  readonly user: string;
+}
+
+const ALIASES = "identity/entity-alias";
+
 /**
- * Takes an ID, or the name of an entity, a login, a user or a group in any case, or `application:NAME`. Except in a plan, a user who has never logged
- * in gets the entity that the first login would create. Throws `SharingError`.
+ * Takes an ID, or the name of an entity, a login, a user or a group in any case, or `application:NAME`. A user who has never logged
+ * in gets the entity that the first login would create. A plan only checks that. Throws `SharingError`.
  */
 export async function requireHolder(
   api: Api,
@@ -23,9 +31,10 @@ export async function requireHolder(
 ): Promise<HolderBody> {
   const find = async (name: string | undefined) =>
     name ? (await listShares(api, folder, { find: name })).found : undefined;
-  const holder =
-    (await find(given)) ??
-    (plans ? undefined : await find(await newLogin(api, given.replace(/^person:/, "")).catch(orDenied)));
+  const known = await find(given);
+  const user = known ? undefined : await userNamed(api, given.replace(/^person:/, "")).catch(orDenied);
+  if (user !== undefined && plans) return await plannedEntity(api, user);
+  const holder = known ?? (user && (await find(await newEntity(api, user))));
   if (holder !== undefined && holder.state !== "deleted") return holder;
   if (given.startsWith("policy:"))
     throw new SharingError(`${JSON.stringify(given)} names no policy of this namespace. Write the policy first.`);
@@ -45,9 +54,8 @@ export async function loginMounts(api: Api): Promise<readonly LoginMount[]> {
   return Object.entries(mounts?.auth ?? {}).map(([path, mount]) => ({ ...mount, path: `auth/${path}` }));
 }
 
-/** Gives the user of that name an entity, and returns the name of its login. */
-async function newLogin(api: Api, given: string): Promise<string | undefined> {
-  const users: { readonly mount: LoginMount; readonly user: string }[] = [];
+async function userNamed(api: Api, given: string): Promise<User | undefined> {
+  const users: User[] = [];
   for (const mount of await loginMounts(api)) {
     if (backendOf(CATALOGUE, { category: "auth", type: mount.type })?.users !== "stored") continue;
     for (const user of (await list(api, `${mount.path}users/`)).keys()) {
@@ -55,18 +63,36 @@ async function newLogin(api: Api, given: string): Promise<string | undefined> {
     }
   }
   const [first, other] = users;
-  if (first === undefined) return undefined;
   if (other !== undefined) {
     const names = users.map(({ mount, user }) => loginName(mount.path, user));
     throw new SharingError(`Several users have this name. Give one of these: ${names.join(", ")}.`);
   }
-  await write(api, "identity/entity-alias", { name: first.user, mount_accessor: first.mount.accessor }).catch(
-    (error: unknown) => {
-      if (hasStatus(error, 403))
-        throw new SharingError(`${given} gets no entity: this name was offboarded, or you may not write aliases.`);
-      // A login or another administrator may have been first.
-      if (!hasStatus(error, 400)) throw error;
-    },
-  );
-  return `person:${loginName(first.mount.path, first.user)}`;
+  return first;
+}
+
+/** Gives a user an entity, and returns a name that finds it. */
+async function newEntity(api: Api, user: User): Promise<string> {
+  await write(api, ALIASES, aliasOf(user)).catch((error: unknown) => {
+    if (hasStatus(error, 403)) throw withoutEntity(user);
+    // A login or another administrator may have been first.
+    if (!hasStatus(error, 400)) throw error;
+  });
+  return `person:${loginName(user.mount.path, user.user)}`;
+}
+
+/** Makes the checks of `newEntity`, and describes its result. */
+async function plannedEntity(api: Api, user: User): Promise<HolderBody> {
+  const call = { operation: "update", path: ALIASES, body: aliasOf(user) } as const;
+  const [prospect] = await prospectsOf(api, [call], { rehearses: true });
+  if (prospect?.kind === "refused") throw withoutEntity(user);
+  const name = loginName(user.mount.path, user.user);
+  return { kind: "entity", id: name, name, label: user.user, state: "enabled", isNew: true };
+}
+
+function aliasOf({ mount, user }: User): object {
+  return { name: user, mount_accessor: mount.accessor };
+}
+
+function withoutEntity({ user }: User): SharingError {
+  return new SharingError(`${user} gets no entity: this name was offboarded, or you may not write aliases.`);
 }

@@ -38,7 +38,7 @@ export interface Wish extends RunOptions {
 
 export interface Unshared extends Outcome {
   readonly from: Recipient;
-  /** Answers whether nothing that the recipient has now reaches the folder. A plan has none. */
+  /** Answers whether nothing that the recipient has now reaches the folder. A server of 0.7.0 cannot tell that to a plan. */
   readonly verdict: Verdict | undefined;
   /** The roles and external groups by which its next login could reach the folder. */
   readonly review: readonly string[];
@@ -93,7 +93,7 @@ async function endedAmong(
 export async function unshare(api: Api, wish: Pick<Wish, "folder" | "name" | "plans">): Promise<Unshared> {
   const { folder } = wish;
   const find = wish.name.replace(/^application:.*/s, "");
-  const { shares, found } = await listShares(api, folder.path, { find });
+  const { shares, found, credentials } = await listShares(api, folder.path, { find });
   const folderWarnings = await folderNotes(api, folder, shares);
   const from = recipientAt(shares, wish, found && recipientOf(found));
   const own = sharesWith(shares, folder, from);
@@ -108,12 +108,13 @@ export async function unshare(api: Api, wish: Pick<Wish, "folder" | "name" | "pl
     steps.push(...(isLast ? await revocationOf(api, id) : []));
   }
   if (ending.length > 0) steps.push(applicationEnd(api, ending, from.name));
-  const holders = wish.plans ? [] : await policyHolders(api, [from, ...own.map(({ to }) => to)]).catch(orDenied);
+  const holders = await policyHolders(api, [from, ...own.map(({ to }) => to)]).catch(orDenied);
   // The share goes last, so that a repeated command finds what an interrupted one has left.
   const outcome = await run([...steps, ...own.map((each) => removal(api, each))], wish, notes);
-  const ways = wish.plans
-    ? { verdict: undefined, review: [], isReviewed: false }
-    : await remainingWays(api, folder, from, holders);
+  const ways =
+    wish.plans && credentials === undefined
+      ? { verdict: undefined, review: [], isReviewed: false }
+      : await remainingWays(api, folder, from, holders, wish.plans ? own : []);
   return { ...outcome, steps: [...new Set(outcome.steps)], from, ...ways };
 }
 

@@ -1,6 +1,6 @@
 /** The shares that the server keeps, and the steps that change them. */
 import { type Api, remove, SharingError, write } from "../api.ts";
-import { checkPlan } from "../plan-check.ts";
+import { checkPlan, type PlanOptions } from "../plan-check.ts";
 
 export const ROLES = ["viewer", "proposer", "editor"] as const;
 
@@ -13,6 +13,8 @@ export interface Recipient {
   readonly name: string;
   /** A shorter name for people to read. */
   readonly label?: string;
+  /** Set in a plan for a user whose entity only the run creates. `id` is then the name of the login. */
+  readonly isNew?: true;
 }
 
 export interface Share {
@@ -35,6 +37,7 @@ export interface HolderBody {
   readonly id: string;
   readonly name: string;
   readonly label?: string;
+  readonly isNew?: true;
   readonly state: "enabled" | "disabled" | "deleted";
 }
 
@@ -138,11 +141,16 @@ export async function sharesAround(api: Api, folder: string): Promise<readonly S
   return (await listShareable(api, folder)).shares;
 }
 
-export function recipientOf({ kind, id, name, label }: Omit<HolderBody, "state">): Recipient {
+export function recipientOf({ kind, id, name, label, isNew }: Omit<HolderBody, "state">): Recipient {
   const application = kind === "policy" ? APPLICATION.exec(id)?.[1] : undefined;
   return application
     ? { kind: "application", id, name: application }
-    : { kind: kind === "entity" ? "person" : kind, id, name, ...(label && { label }) };
+    : { kind: kind === "entity" ? "person" : kind, id, name, ...(label && { label }), ...(isNew && { isNew }) };
+}
+
+/** Returns the options for the plan of a request that names these recipients. */
+export function rehearsalFor(recipients: readonly Recipient[]): PlanOptions {
+  return { rehearses: true, expects: recipients.some(({ isNew }) => isNew) ? "unknown_holder" : undefined };
 }
 
 export function writing(
@@ -152,7 +160,7 @@ export function writing(
 ): Step {
   return {
     text: `Add ${described(share)}`,
-    check: () => checkPlan(api, [{ operation: "update", path: pathOf(share), body: end }], { rehearses: true }),
+    check: () => checkPlan(api, [{ operation: "update", path: pathOf(share), body: end }], rehearsalFor([share.to])),
     run: async () => (await write(api, pathOf(share), end)).warnings,
   };
 }
@@ -193,6 +201,11 @@ export function described({ folder, role, to }: Share): string {
   return `${named(to)} as ${role} of ${folder}`;
 }
 
-export function pathOf({ folder, role, to: { kind, id } }: Share): string {
-  return `sys/shares/${folder}${role}:${{ person: "entity", group: "group", application: "policy", policy: "policy" }[kind]}:${id}`;
+/** Returns the path of a share below `sys/shares/`. */
+export function nameOf({ folder, role, to: { kind, id } }: Share): string {
+  return `${folder}${role}:${{ person: "entity", group: "group", application: "policy", policy: "policy" }[kind]}:${id}`;
+}
+
+export function pathOf(share: Share): string {
+  return `sys/shares/${nameOf(share)}`;
 }

@@ -4,7 +4,7 @@ import { type Api, list, orDenied } from "../api.ts";
 import { NO_REVIEW, type OtherAccess, review, summarized } from "./access.ts";
 import { loginName, membersOf } from "./directory.ts";
 import type { Folder } from "./folder.ts";
-import { givesAccess, listShares, named, type Recipient, recipientOf } from "./share.ts";
+import { givesAccess, listShares, named, nameOf, type Recipient, recipientOf, type Share } from "./share.ts";
 import { shellWord } from "./shell-word.ts";
 import type { Found, Rule } from "./who-can.ts";
 
@@ -33,18 +33,20 @@ const USER = /^(auth\/.+\/)users\/([^/]+)$/;
 
 /**
  * For a group, the ways of its members count too, and for a policy or an application those of `holders`, which is undefined if
- * they could not be listed.
+ * they could not be listed. A plan gives the shares that it would end as `ending`.
  */
 export async function remainingWays(
   api: Api,
   folder: Folder,
   recipient: Recipient,
   holders: readonly Pick<Found, "kind" | "id">[] | undefined,
+  ending: readonly Share[] = [],
 ): Promise<Ways> {
-  const { found, doubts } = await review(api, folder, { with_disabled: true });
+  const without = ending.length > 0 && { without_shares: ending.map(nameOf) };
+  const { found, doubts } = await review(api, folder, { with_disabled: true, ...without });
   if (doubts.includes(NO_REVIEW))
     return {
-      verdict: verdictOf({ against: await remainingShares(api, folder, recipient), doubts }),
+      verdict: verdictOf({ against: await remainingShares(api, folder, recipient, ending), doubts }),
       review: [],
       isReviewed: false,
     };
@@ -127,7 +129,12 @@ function sentence({ kind, name, reads, writes, policies }: OtherAccess, can: str
 }
 
 /** Names the shares of the recipient and its groups, also above and below the folder, which a team lead sees too. */
-async function remainingShares(api: Api, folder: Folder, recipient: Recipient): Promise<readonly string[]> {
+async function remainingShares(
+  api: Api,
+  folder: Folder,
+  recipient: Recipient,
+  ending: readonly Share[],
+): Promise<readonly string[]> {
   const { kind, id } = recipient;
   const { shares, found } = await listShares(api, folder.path, {
     find: kind === "person" || kind === "group" ? `${kind}:${id}` : "",
@@ -135,6 +142,7 @@ async function remainingShares(api: Api, folder: Folder, recipient: Recipient): 
   const holders = [id, ...(found?.group_ids ?? [])];
   return shares
     .filter((each) => givesAccess(each) && each.state !== "deleted" && holders.includes(each.to.id))
+    .filter((each) => !ending.map(nameOf).includes(nameOf(each)))
     .map(
       ({ role, folder: at, to }) =>
         `${named(recipient)} is still ${role} of ${at}${to.id === id ? "" : ` through ${named(to)}`}`,

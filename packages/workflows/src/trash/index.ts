@@ -14,12 +14,13 @@ export {
 } from "./folder-deletion.ts";
 export {
   type EntryName,
-  isIndependent,
+  mayWorkLater,
   type Purged,
   purge,
   purgeEach,
   type Restored,
   type RestoreResult,
   restore,
+  restoreCall,
   restoreEach,
 } from "./restore.ts";

@@ -1,5 +1,6 @@
 /** Restores and purges entries of the trash. */
-import { type Api, type Reply, SharingError } from "../api.ts";
+import { type Api, hasStatus, type Reply, SharingError } from "../api.ts";
+import type { PlannedCall } from "../plan-check.ts";
 import type { TrashEntry } from "./entries.ts";
 import { inWaves } from "./waves.ts";
 
@@ -47,21 +48,32 @@ const PAUSE_MS = 250;
 const PAUSES_MAX = 120;
 
 /** Throws the server's refusal, such as one with the subcode `not_in_trash`. */
-export async function restore(api: Api, { path, id }: EntryName, options: RestoreOptions = {}): Promise<Restored> {
+export async function restore(api: Api, entry: EntryName, options: RestoreOptions = {}): Promise<Restored> {
   const { to, plans, pause } = options;
-  const fields = { ...(id && { id }), ...(to && { to }) };
-  const request = plans
-    ? ({ operation: "read", query: fields } as const)
-    : ({ operation: "update", body: fields } as const);
+  const { path, body } = restoreCall(entry, to);
+  const request = plans ? ({ operation: "read", query: body } as const) : ({ operation: "update", body } as const);
   for (let pauses = 0; ; pauses++) {
     try {
-      const reply = await api.send({ ...request, path: `sys/trash/restore/${path}` });
+      const reply = await api.send({ ...request, path });
       return { ...dataOf<Restored>(reply), warnings: reply?.warnings ?? [] };
     } catch (error) {
       if (pause === undefined || pauses === PAUSES_MAX || subcodeOf(error) !== "still_deleting") throw error;
       await pause(PAUSE_MS);
     }
   }
+}
+
+/** Returns the request that restores an entry. `restore` plans all but its gates and protections, which `checkPlan` adds. */
+export function restoreCall(
+  { path, id }: EntryName,
+  to?: string,
+): PlannedCall & { readonly body: Record<string, string> } {
+  return { operation: "update", path: `sys/trash/restore/${path}`, body: { ...(id && { id }), ...(to && { to }) } };
+}
+
+/** True if a refused restore may work after that of another entry. */
+export function mayWorkLater(entry: Pick<TrashEntry, "kind">, error: Error): boolean {
+  return !isIndependent(entry) && hasStatus(error, 400) && subcodeOf(error) !== "cannot_return";
 }
 
 /** Restores entries, and yields the results in their order. One that the server refuses does not stop the others. */
@@ -79,7 +91,7 @@ export function restoreEach<Entry extends EntryName & Pick<TrashEntry, "kind">>(
 }
 
 /** True for a secret. It needs only its mount, and a reference to it may return before it. */
-export function isIndependent({ kind }: Pick<TrashEntry, "kind">): boolean {
+function isIndependent({ kind }: Pick<TrashEntry, "kind">): boolean {
   return kind === "secret";
 }
 

@@ -1,7 +1,9 @@
 /** The server's plan of a move, for `kv move -plan`, and for a move in several requests. */
+import { NEEDS_APPROVAL, type PlannedCall, prospectsOf } from "@strongroom/workflows/plan-check";
 import { EXIT, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { workflowApi } from "../../http/workflow-api.ts";
 import type { Context } from "../../input/context.ts";
 import type { Format } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
@@ -28,11 +30,13 @@ interface MoveQuestion {
   readonly destination: string;
   readonly recursive: boolean;
   readonly skip_existing: boolean;
+  /** The request of the run that names the whole source. Undefined if only shares move. */
+  readonly request: PlannedCall | undefined;
 }
 
 type Finding = {
   readonly kind: string;
-  readonly outcome: "moves" | "stays" | "ends" | "in_use" | "denied" | "refused" | "unseen";
+  readonly outcome: "moves" | "stays" | "ends" | "in_use" | "held" | "denied" | "refused" | "unseen";
   readonly text: string;
 };
 
@@ -50,6 +54,7 @@ const SECTIONS: readonly (readonly [string, readonly Finding["outcome"][]])[] = 
   ["Ends", ["ends"]],
   ["Stays", ["stays"]],
   ["Needs -force", ["in_use"]],
+  ["Needs approval", ["held"]],
   ["Prevents the move", ["denied", "refused"]],
   ["Not looked at", ["unseen"]],
 ];
@@ -61,7 +66,7 @@ export async function printMovePlan(
   question: MoveQuestion,
   moving: Moving,
 ): Promise<number> {
-  const own = await readPlan(new ServerApi(connection), question);
+  const own = await readPlan(new ServerApi(connection), question, { canWait: true });
   if (own === undefined) throw new RemoteError("This server cannot plan a move. Nothing was changed.", 404);
   const findings = [...own.findings, ...(await shareFindings(connection, moving)), ...sizeFindings(own, moving)];
   const plan = { ...own, findings };
@@ -73,8 +78,12 @@ export async function printMovePlan(
  * Throws `RemoteError` if a move in several requests would stop halfway. Returns false if the server is of the previous
  * release, which has no plan.
  */
-export async function requireMovableInSteps(api: ServerApi, question: MoveQuestion, force: boolean): Promise<boolean> {
-  const plan = await readPlan(api, question);
+export async function requireMovableInSteps(
+  api: ServerApi,
+  question: MoveQuestion,
+  { force, canWait }: { readonly force: boolean; readonly canWait: boolean },
+): Promise<boolean> {
+  const plan = await readPlan(api, question, { canWait });
   if (plan === undefined) return false;
   const obstacles = [...plan.findings, ...sizeFindings(plan, { inSteps: true })].filter((each) => stops(each, force));
   if (obstacles.length === 0) return true;
@@ -88,10 +97,25 @@ export function withForceHint(error: unknown): never {
   throw new RemoteError(`${error.message}\n\n${FORCE_HINT}`, error.status, { refusal: error.refusal });
 }
 
-async function readPlan(api: ServerApi, { namespace, ...question }: MoveQuestion): Promise<MovePlan | undefined> {
-  const request = { method: "PUT", path: `${namespace}sys/move-plan`, body: JSON.stringify(question) } as const;
-  const { status, json } = await api.call(request, [403, 404]);
-  return status === 200 ? (json?.data as MovePlan) : undefined;
+async function readPlan(
+  api: ServerApi,
+  { namespace, request, ...question }: MoveQuestion,
+  { canWait }: { readonly canWait: boolean },
+): Promise<MovePlan | undefined> {
+  const asking = { method: "PUT", path: `${namespace}sys/move-plan`, body: JSON.stringify(question) } as const;
+  const { status, json } = await api.call(asking, [403, 404]);
+  if (status !== 200) return undefined;
+  const plan = json?.data as MovePlan;
+  if (request === undefined || plan.findings.some(({ outcome }) => outcome === "denied")) return plan;
+  return { ...plan, findings: [...plan.findings, ...(await requestFindings(api, request, canWait))] };
+}
+
+/** Says what gates, protections and limits on parameters do to the request. */
+async function requestFindings(api: ServerApi, request: PlannedCall, canWait: boolean): Promise<readonly Finding[]> {
+  const [prospect] = await prospectsOf(workflowApi(api, ""), [request], { canWait: true });
+  if (prospect?.kind === "refused") return [{ kind: "request", outcome: "denied", text: `${prospect.reason}.` }];
+  if (prospect?.kind !== "held") return [];
+  return [{ kind: "request", outcome: canWait ? "held" : "denied", text: NEEDS_APPROVAL }];
 }
 
 async function shareFindings(connection: Connection, moving: Moving): Promise<readonly Finding[]> {

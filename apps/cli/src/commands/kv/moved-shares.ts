@@ -1,6 +1,6 @@
 /** What `kv move` does about the shares and the approvers of a folder. */
 import { finishMove, type Move, type MovePlan, planMove } from "@strongroom/workflows/shares";
-import { LocalError } from "../../errors.ts";
+import { LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
 import { explained, folderIfAny, linesOf, warn } from "../common/shared-folder.ts";
@@ -26,7 +26,7 @@ export interface Moving {
 
 /**
  * Looks at a move before the secrets go, and returns the function that finishes it if shares go along. That returns a sentence
- * for each. Throws `LocalError` if the move would shed a gate or a share without the operator's choice.
+ * for each. Throws `RemoteError` if the move would shed a gate or a share without the operator's choice.
  */
 export async function prepareShares(
   context: Context,
@@ -47,7 +47,7 @@ export async function prepareShares(
       "Nothing was moved. Choose an empty destination that has the same approvers and the same restrictions in policies.",
       "To move anyway, give -shares=take or -shares=leave.",
     ];
-    throw new LocalError(linesOf([...obstacles, ...remedies]).trimEnd());
+    throw new RemoteError(linesOf([...obstacles, ...remedies]).trimEnd(), 400);
   }
   const left = choice === "leave" ? carried.map((share) => `The share with ${share} stays behind.`) : [];
   const held = connection.approval && !connection.approval.waits && carried.length > 0 && choice === "take";

@@ -8,6 +8,7 @@ import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG } from "../../output/format.ts";
 import { print, printDone } from "../../output/output.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
+import { warn } from "../common/shared-folder.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { copyThroughClient, lacksCopies } from "./client-copy.ts";
 import { findSource } from "./folder-slash.ts";
@@ -55,19 +56,42 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       }
       const { shares: choice, plan = false, force = false } = flags as unknown as MoveFlags;
       const moving = { source: nameOf(from), destination: fullTarget, isFolder: recursive, inSteps, choice };
-      const question = { namespace, source: nameOf(from).slice(namespace.length), destination: target, ...options };
+      const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
+      const fieldsOf = (leavesShares: boolean) => ({
+        skip_existing: skipExisting,
+        ...(leavesShares && { leave_shares: true }),
+        ...(force && { force }),
+      });
+      const whole = { ...fieldsOf(choice !== undefined), recursive, destination: target };
+      const request =
+        choice === "only" ? undefined : ({ operation: "update", path: pathOf(from, kind), body: whole } as const);
+      const question = {
+        namespace,
+        source: nameOf(from).slice(namespace.length),
+        destination: target,
+        ...options,
+        request,
+      };
       if (plan) return await printMovePlan(context, { connection, format, force }, question, moving);
+      const canWait = connection.approval !== undefined;
       const endsWithFolder =
-        kind === "move" && inSteps && choice !== "only" && (await requireMovableInSteps(api, question, force));
+        kind === "move" &&
+        inSteps &&
+        choice !== "only" &&
+        (await requireMovableInSteps(api, question, { force, canWait }));
       const moveShares = kind === "move" ? await prepareShares(context, connection, moving) : undefined;
       if (choice === "only")
         return printDone(context, format, (await moveShares?.())?.trimEnd() || "There is no share to move.");
-      const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
-      const leaves = choice !== undefined || (inSteps && moveShares !== undefined);
-      const asked = { skip_existing: skipExisting, ...(leaves && { leave_shares: true }), ...(force && { force }) };
+      const asked = fieldsOf(choice !== undefined || (inSteps && moveShares !== undefined));
       const atServer = inSteps
-        ? each({ api, paced: transferApi(connection, 0) }, kind, from, { target, asked, endsWithFolder })
-        : transfer(api, kind, from, { ...asked, recursive, destination: target });
+        ? each({ api, paced: transferApi(connection, 0) }, kind, from, { target, asked, endsWithFolder }).catch(
+            (error: unknown) => {
+              if (endsWithFolder)
+                warn(context, ["Some secrets may have moved. Repeat the command to move the others."]);
+              throw error;
+            },
+          )
+        : transfer(api, kind, from, whole);
       const body = await atServer.catch(withForceHint).catch(async (error: unknown) => {
         if (kind !== "copy" || !(await lacksCopies(api, error))) throw error;
         const to = await kvPath(api, fullTarget, undefined, "versions");
@@ -115,7 +139,7 @@ interface Apis {
 interface Steps {
   readonly target: string;
   readonly asked: { readonly skip_existing: boolean };
-  /** The last request names the folder, and so takes along what belongs to that, such as its secrets in the trash. */
+  /** The last requests name the folder, and so take along what belongs to that, such as its secrets in the trash. */
   readonly endsWithFolder: boolean;
 }
 
@@ -129,12 +153,11 @@ async function transfer(
   api: ServerApi,
   kind: "copy" | "move",
   from: KvPath,
-  body: { readonly destination: string; readonly recursive: boolean; readonly skip_existing: boolean },
+  body: { readonly destination: string; readonly recursive: boolean; readonly in_steps?: true },
 ): Promise<ApiBody> {
-  const path = endpoint(from, kind).replace(/\/$/, "");
-  const request = { method: "PUT", path, body: JSON.stringify(body) } as const;
+  const request = { method: "PUT", path: pathOf(from, kind), body: JSON.stringify(body) } as const;
   const response = await api.call(request, [404, TOO_LARGE]);
-  if (response.status === TOO_LARGE && body.recursive) {
+  if (response.status === TOO_LARGE && body.recursive && !body.in_steps) {
     throw new RemoteError(
       `${api.failure(request, response).message}\n\nTo use several requests, give -one-by-one.`,
       TOO_LARGE,
@@ -161,7 +184,8 @@ async function each(
   from: KvPath,
   { target, asked, endsWithFolder }: Steps,
 ): Promise<ApiBody> {
-  const names = (await namesIn(api, from)).slice(0, endsWithFolder ? -1 : undefined);
+  // An interrupted move may have left only secrets in the trash.
+  const names = endsWithFolder ? ((await scanned(api, from)) ?? []).slice(0, -1) : await namesIn(api, from);
   const batches = new BatchWriter(api);
   const total = { secrets: 0, versions: 0, skipped: 0 };
   const warnings: string[] = [];
@@ -178,11 +202,18 @@ async function each(
       warnings.push(...(one.warnings ?? []).map((warning) => `${name}: ${warning}`));
     }
   }
-  if (endsWithFolder) {
+  for (let isLeft = endsWithFolder; isLeft; ) {
     // The server moves no shares to a folder that has secrets, and the single requests have warned of what they shed.
     const leaves = names.length > 0 && { leave_shares: true };
-    const last = await transfer(api, kind, from, { ...asked, ...leaves, recursive: true, destination: target });
+    const last = await transfer(api, kind, from, {
+      ...asked,
+      ...leaves,
+      recursive: true,
+      in_steps: true,
+      destination: target,
+    });
     const { secrets, versions, skipped } = last.data as unknown as Counts;
+    isLeft = last.data?.["incomplete"] === true;
     // That request finds the skipped secrets again.
     Object.assign(total, { secrets: total.secrets + secrets, versions: total.versions + versions, skipped });
     warnings.push(...(last.warnings ?? []));
@@ -190,9 +221,19 @@ async function each(
   return { data: total, ...(warnings.length > 0 && { warnings }) };
 }
 
+function pathOf(source: KvPath, kind: "copy" | "move"): string {
+  return endpoint(source, kind).replace(/\/$/, "");
+}
+
 async function namesIn(api: ServerApi, folder: KvPath): Promise<readonly string[]> {
+  const names = await scanned(api, folder);
+  if (names === undefined) throw nothingAt(folder);
+  return names;
+}
+
+async function scanned(api: ServerApi, folder: KvPath): Promise<readonly string[] | undefined> {
   const { answer, body } = await scan(api, endpoint(folder, "metadata"));
-  if (answer.status === 404) throw nothingAt(folder);
+  if (answer.status === 404) return undefined;
   return (body.data?.["keys"] ?? []) as readonly string[];
 }
 

@@ -13,7 +13,7 @@ export const kvUnshare: Command = defineCommand({
   usage: "[options] FOLDER NAME",
   description: `Takes back the share of a folder with a person, a group or an application, whose credentials end. The command names the shares, policies and credentials by which NAME still reaches the folder, and lists the roles and external groups by which a next login could. It names the secrets that still have a value which NAME has read or written there, and offers to mark them as due in \`strongroom expiring\`. It can be repeated.
 
-Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do not change the code.
+Exit codes: 0 for "Ended", 3 for "Not ended", also in a plan, and 1 and 2 for errors. The lists do not change the code.
 
   strongroom kv unshare secret/shop ann
   strongroom kv unshare -mark-due secret/shop application:web`,
@@ -33,6 +33,7 @@ Exit codes: 0 for "Ended", 3 for "Not ended", 1 and 2 for errors. The lists do n
     warn(context, ended.notes);
     // The result is printed before the search, which may be slow or fail.
     if (prints) terminal.out(outcomeText(ended, flags.plan, resultOf(ended, folder.path)));
+    if (prints && verdict && flags.plan) terminal.out("Its result would be:\n");
     if (prints && verdict) terminal.out(waysText({ ...ended, verdict }, from, folder));
     const marks = flags.plan ? "never" : markingOf(flags);
     const known = await reportKnown(context, { api, folder, from, prints, marks });

@@ -1,5 +1,6 @@
 /** The command `trash restore -since -by`, which undoes all deletions of one client. */
 import type { FoundRequest } from "@strongroom/audit";
+import { NEEDS_APPROVAL } from "@strongroom/workflows/plan-check";
 import { EXIT, RemoteError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { counted } from "../../output/counted.ts";
@@ -11,7 +12,7 @@ import { deletesVersion, writesOf } from "./client-writes.ts";
 import { RestoreRun, type RunOptions } from "./restore-run.ts";
 import { reasonOf } from "./restore-text.ts";
 import type { PlacedEntry, Trash } from "./trash-access.ts";
-import { secretOf, undeleteVersion } from "./undelete-version.ts";
+import { secretOf, undeletePath, undeleteVersion } from "./undelete-version.ts";
 
 interface Client {
   readonly since: string;
@@ -26,6 +27,7 @@ interface Findings {
 }
 
 const NAMESPACES = "sys/namespaces/";
+const MOUNTS = "sys/mounts/";
 
 export async function restoreOfClient(context: Context, trash: Trash, options: RunOptions & Client): Promise<number> {
   const run = new RestoreRun(context, trash, options);
@@ -38,12 +40,12 @@ export async function restoreOfClient(context: Context, trash: Trash, options: R
     const name = withoutControls(JSON.stringify(client.by));
     throw new RemoteError(`The client ${name} is unknown. See who has deleted what with: strongroom trash list`, 200);
   }
-  const isPossible = await run.showPlan(planned);
+  const isRestorable = await run.showPlan(planned);
   const deleted = planned.flatMap(namespaceOf);
   const isInside = ({ operation, path }: FoundRequest): boolean =>
     operation === "delete" && deleted.some((namespace) => path.startsWith(namespace));
   const later = otherWrites(found).filter((each) => deletesVersion(each) || isInside(each));
-  run.say(later.toReversed().map(laterStep));
+  const isPossible = (await showLaterSteps(run, trash, later.toReversed(), planned)) && isRestorable;
   const listed = otherWrites(found).filter((each) => !later.includes(each));
   const remarks = remarksOn(run, listed, found);
   run.say(
@@ -145,6 +147,29 @@ function otherWrites({ entries, writes }: Findings): readonly FoundRequest[] {
   return [...writes.values()].filter((write) => !kept.has(write.request_id));
 }
 
+/** Returns false if an undelete would be refused. One in a mount or a namespace that is yet to return cannot be tried. */
+async function showLaterSteps(
+  run: RestoreRun,
+  trash: Trash,
+  steps: readonly FoundRequest[],
+  planned: readonly PlacedEntry[],
+): Promise<boolean> {
+  const returning = planned.flatMap((entry) => [...namespaceOf(entry), ...mountOf(entry)]);
+  const tried = steps.filter((step) => deletesVersion(step) && !returning.some((each) => step.path.startsWith(each)));
+  // The run looks up the number of the version.
+  const prospects = await trash.prospects(
+    tried.map((step) => ({ namespace: "", operation: "update", path: undeletePath(step), body: { versions: [1] } })),
+  );
+  const prospectOf = new Map(tried.map((step, index) => [step, prospects[index]]));
+  for (const step of steps) {
+    const prospect = prospectOf.get(step);
+    run.say([laterStep(step)]);
+    if (prospect?.kind === "refused") run.say([`  Not possible now: ${prospect.reason}`]);
+    if (prospect?.kind === "held") run.say([`  ${NEEDS_APPROVAL}`]);
+  }
+  return prospects.every(({ kind }) => kind !== "refused");
+}
+
 function laterStep(request: FoundRequest): string {
   return deletesVersion(request)
     ? `Undelete the deleted version of ${secretOf(request)}`
@@ -167,6 +192,11 @@ function remarksOn(run: RestoreRun, others: readonly FoundRequest[], { gaps }: F
 /** Returns the path of the namespace that an entry is, or nothing. */
 function namespaceOf({ namespace, path }: PlacedEntry): readonly string[] {
   return path.startsWith(NAMESPACES) ? [`${namespace}${path.slice(NAMESPACES.length)}/`] : [];
+}
+
+/** Returns the path of the secrets engine that an entry is, or nothing. */
+function mountOf({ namespace, path }: PlacedEntry): readonly string[] {
+  return path.startsWith(MOUNTS) ? [`${namespace}${path.slice(MOUNTS.length)}/`] : [];
 }
 
 function byId(writes: readonly FoundRequest[]): Map<string, FoundRequest> {

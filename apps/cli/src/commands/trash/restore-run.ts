@@ -1,5 +1,6 @@
 /** Plans and restores several entries, and reports each. One that fails does not stop the others. */
-import { isIndependent, type Restored, type RestoreResult, restoreEach } from "@strongroom/workflows/trash";
+import { NEEDS_APPROVAL } from "@strongroom/workflows/plan-check";
+import { mayWorkLater, type Restored, type RestoreResult, restoreCall, restoreEach } from "@strongroom/workflows/trash";
 import { RemoteError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { confirm } from "../../input/question.ts";
@@ -50,24 +51,32 @@ export class RestoreRun {
     return byPath.flatMap((all) => all.slice(0, 1));
   }
 
-  /** Returns false if the run would leave an entry. Any but a secret may become possible through another restore. */
+  /** Returns false if the run would leave an entry. */
   async showPlan(entries: readonly PlacedEntry[]): Promise<boolean> {
     const paths = new Set(entries.map(({ namespace, path }) => JSON.stringify([namespace, path])));
     // What lies in a deleted mount cannot be tried before that is back.
     const follows = (entry: PlacedEntry): boolean => paths.has(JSON.stringify([entry.namespace, entry.restore_first]));
     const tried = entries.filter((entry) => !follows(entry));
     const results = this.#attempts(tried, { plans: true });
-    const refused: PlacedEntry[] = [];
-    for (const entry of entries) {
+    const prospects = await this.#trash.prospects(
+      entries.map((entry) => ({ ...restoreCall(entry), namespace: entry.namespace })),
+    );
+    let [refused, isCertain] = [0, false];
+    for (const [index, entry] of entries.entries()) {
       const { restored, error }: Partial<RestoreResult<PlacedEntry>> = follows(entry)
         ? {}
         : (await results.next()).value;
+      const prospect = prospects[index];
+      const denial = prospect?.kind === "refused" ? prospect.reason : undefined;
+      const obstacle = error === undefined ? denial : reasonOf(error);
       const effects = restored === undefined ? [] : effectLines(restored);
       this.#planned.set(entry.id, effects);
-      this.say([`Restore ${subjectOf(entry)}`, ...(error ? [`  Not possible now: ${reasonOf(error)}`] : effects)]);
-      if (error !== undefined) refused.push(entry);
+      const notes = prospect?.kind === "held" ? [...effects, `  ${NEEDS_APPROVAL}`] : effects;
+      this.say([`Restore ${subjectOf(entry)}`, ...(obstacle ? [`  Not possible now: ${obstacle}`] : notes)]);
+      if (obstacle !== undefined) refused++;
+      isCertain ||= denial !== undefined || (error !== undefined && !mayWorkLater(entry, error));
     }
-    return refused.length === 0 || (refused.length < tried.length && !refused.some(isIndependent));
+    return refused === 0 || (refused < tried.length && !isCertain);
   }
 
   /** Ends the plan. Returns false if only that was asked for, and throws `LocalError` if the user declines. */

@@ -1,13 +1,15 @@
 /** The command `trash restore`. */
-import { restore } from "@strongroom/workflows/trash";
+import { checkPlan } from "@strongroom/workflows/plan-check";
+import { restore, restoreCall } from "@strongroom/workflows/trash";
 import { LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
+import { workflowApi } from "../../http/workflow-api.ts";
 import type { Context } from "../../input/context.ts";
 import { FORMAT_FLAG, type Format } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { pause } from "../../wait.ts";
 import { type Command, defineApiCommand } from "../common/api-command.ts";
-import { explained, linesOf } from "../common/shared-folder.ts";
+import { explained, linesOf, warn } from "../common/shared-folder.ts";
 import { commandLine, minuteOf, restoreLine } from "../common/undo-line.ts";
 import { restoreOfClient } from "./restore-client.ts";
 import { restoreFolder } from "./restore-folder.ts";
@@ -90,6 +92,10 @@ async function restoreOne(
       throw await notFound({ trash, connection }, { namespace, path }, id);
     },
   );
+  if (plan) {
+    const checking = checkPlan(workflowApi(trash.server, namespace), [restoreCall(entry, to)], { canWait: true });
+    warn(context, await explained(checking));
+  }
   const place = restored.restored_path === restored.path ? "" : ` at ${namespace}${restored.restored_path}`;
   const origin = `deleted by ${restored.deleted_by} at ${minuteOf(restored.deleted_time)}`;
   const subject = `${subjectOf({ ...restored, namespace })}${place}, ${origin}.`;

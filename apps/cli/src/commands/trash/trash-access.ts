@@ -1,4 +1,5 @@
 /** Finds the entries that a typed path, or a client's name, stands for. Each namespace has a trash of its own. */
+import { type PlannedCall, type Prospect, prospectsOf } from "@strongroom/workflows/plan-check";
 import type { Api, Folder } from "@strongroom/workflows/shares";
 import { entriesAt, folderEntries, listTrash, type TrashEntry, type TrashFilter } from "@strongroom/workflows/trash";
 import { LocalError, RemoteError } from "../../errors.ts";
@@ -40,6 +41,12 @@ export class Trash {
 
   apiIn(namespace: string): Api {
     return workflowApi(this.server, namespace, { holdsWrites: true });
+  }
+
+  /** Says what gates and protections would do to each of the requests, which lie in these namespaces. */
+  prospects(calls: readonly (PlannedCall & { readonly namespace: string })[]): Promise<readonly Prospect[]> {
+    const whole = calls.map(({ namespace, ...call }) => ({ ...call, path: namespace + call.path }));
+    return prospectsOf(workflowApi(this.server, ""), whole, { canWait: true });
   }
 
   /** Takes a path of the API, the name of a KV secret, or a KV folder. With `since` it takes only a folder. */

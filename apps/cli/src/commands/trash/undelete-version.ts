@@ -11,6 +11,11 @@ export function secretOf({ path, mount_path: mount = "" }: FoundRequest): string
   return mount + path.slice(`${mount}data/`.length);
 }
 
+export function undeletePath(request: FoundRequest): string {
+  const { mount_path: mount = "" } = request;
+  return `${mount}undelete/${secretOf(request).slice(mount.length)}`;
+}
+
 /**
  * Returns the version that it has undeleted: the newest that was deleted between `since` and the request's response. Returns
  * undefined if there is none, as after a `destroy`. Throws `RemoteError`.
@@ -29,6 +34,6 @@ export async function undeleteVersion(
       return !version.destroyed && Date.parse(since) <= deletedMs && deletedMs <= Date.parse(time) + aheadMs;
     }) ?? [];
   if (number === undefined) return undefined;
-  await server.put(`${mount}undelete/${name}`, { versions: [Number(number)] });
+  await server.put(undeletePath(request), { versions: [Number(number)] });
   return Number(number);
 }

@@ -210,7 +210,7 @@ async function restore(
   requireUnowned(context, name, reference.keys);
   const [moved] = await movedKeys(context, reference.keys);
   if (moved !== undefined)
-    throw refused(`the source of the key ${JSON.stringify(moved)} has moved: set the reference anew`);
+    throw refused(`the source of the key ${JSON.stringify(moved)} has moved: set the reference anew`, "cannot_return");
   await store(context, name, { ...reference, checkMs: 0 });
   await checkChains(context, name, reference.keys);
   for (const path of sources) context.others.recordRead(path);
