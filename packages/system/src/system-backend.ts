@@ -138,6 +138,7 @@ import { sealStatusPath } from "./seal/seal-status.ts";
 import { setupStatusPath } from "./seal/setup-status.ts";
 import { startRootTokenPath } from "./seal/start-root-token.ts";
 import { unsealPath } from "./seal/unseal.ts";
+import { sharesAt } from "./shares/named-share.ts";
 import { protectionsPath } from "./shares/protections.ts";
 import { sharesPath } from "./shares/shares.ts";
 import { auditTailPath } from "./streams/audit-tail.ts";
@@ -339,7 +340,7 @@ const PATHS_ABOUT_PATHS = [
   policiesDiffPath,
   policiesExplainPath,
   policiesValidatePath,
-  policiesWhoCanPath,
+  (services: CoreServices, systems: () => readonly SystemBackend[]) => policiesWhoCanPath(services, systems, sharesAt),
   policyNamePath,
   trashListPaths,
   trashPurgePath,

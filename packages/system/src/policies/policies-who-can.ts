@@ -35,7 +35,6 @@ import { namedSecret } from "../access/secret-names.ts";
 import { hasWildcards, reachedParts } from "../access/standing-holders.ts";
 import { type ReviewParts, TwinGates } from "../access/twin-gates.ts";
 import { inEachMount, storedAt } from "../access/typed-paths.ts";
-import { lookUp, requireNamed } from "../shares/named-share.ts";
 
 /** What one holder may do, as the response has it. */
 interface Answer {
@@ -58,7 +57,12 @@ interface Inquiry {
 
 const ENDED_SHARES_MAX = 1000;
 
-export function policiesWhoCanPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
+/** `sharesAt` returns the rows of the share that a path below `sys/shares/` names. */
+export function policiesWhoCanPath(
+  services: ReviewServices,
+  systems: () => readonly SystemBackend[],
+  sharesAt: (review: Review, path: string) => readonly Share[],
+): SystemPath {
   return defineSystemPath({
     pattern: "policies/who-can",
     effect: "none",
@@ -91,8 +95,11 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
         prepare: async (context, fields) => {
           const first = askedOf(fields.get("path"), fields.get("operation"));
           const further = furtherQuestions(fields.get("further") ?? []);
+          const ended = fields.get("without_shares") ?? [];
+          if (ended.length > ENDED_SHARES_MAX)
+            throw invalidField(`without_shares takes at most ${ENDED_SHARES_MAX} shares`);
           return await queuedReview(services, context, async (present) => {
-            const review = { ...present, endedShares: sharesNamed(present, fields.get("without_shares") ?? []) };
+            const review = { ...present, endedShares: ended.flatMap((path) => sharesAt(present, path)) };
             const even = fields.get("with_disabled") ? "disabled" : undefined;
             const list = await HolderList.open(review, context, fields.get("client"), even);
             const parts = { review, systems: systems(), list };
@@ -116,12 +123,6 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
       "Each comes with the rules that grant the operation, and for a pattern with the parts that it reaches. The warnings " +
       'name what is not listed. "verdict" answers whether the list has all holders of this namespace and those below it.',
   });
-}
-
-/** Throws `LogicalError`. */
-function sharesNamed(review: Review, paths: readonly string[]): readonly Share[] {
-  if (paths.length > ENDED_SHARES_MAX) throw invalidField(`without_shares takes at most ${ENDED_SHARES_MAX} shares`);
-  return paths.flatMap((path) => lookUp(review, requireNamed(review, path)).stored);
 }
 
 /** Returns the paths of the API that a typed path stands for. If there are several, all are patterns. */

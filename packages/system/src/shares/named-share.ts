@@ -41,6 +41,11 @@ export function lookUp(
   return { holder, stored: own.map((share) => scope.services.shares.withOrigin(scope.tx, share)).sort(byEnd) };
 }
 
+/** Returns the rows of the share that a path names. Throws `LogicalError`. */
+export function sharesAt(scope: Scope, path: string): readonly Share[] {
+  return lookUp(scope, requireNamed(scope, path)).stored;
+}
+
 export function noHolder({ name }: Named): string {
   return `no person, group or policy of this namespace is named ${JSON.stringify(name)}`;
 }
