@@ -97,6 +97,7 @@ export class Delivery {
       follows,
       renewalShare: options.renewalShare,
       note,
+      onWrite: options.onWrite,
     };
     this.#saved = new SavedState(this.#around, options, restored);
     this.#credentials = new Credentials(this.#around);

@@ -33,4 +33,6 @@ export type {
   Reader,
   Secret,
   Subscription,
+  Write,
 } from "./types.ts";
+export { type Leftover, undoWrite } from "./undo-write.ts";

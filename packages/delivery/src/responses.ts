@@ -18,7 +18,7 @@ export interface Response {
 }
 
 export async function request(
-  { session }: Surroundings,
+  { session, onWrite }: Surroundings,
   wanted: Wanted,
   consumer: ConsumerName | undefined,
 ): Promise<Response> {
@@ -26,7 +26,10 @@ export async function request(
   await session.authenticated();
   try {
     const { text, body, token, serverMs } = await session.call({ ...wanted.request, consumer, hasKey: !isRead });
-    return { secret: text === "" && isRead ? undefined : secretOf(text || "{}", wanted, body), token, serverMs };
+    if (text === "" && isRead) return { secret: undefined, token, serverMs };
+    const secret = secretOf(text || "{}", wanted, body);
+    if (!isRead) onWrite?.({ path: wanted.request.path, secret });
+    return { secret, token, serverMs };
   } catch (error) {
     if (isRead && isMissing(error)) return { secret: undefined, token: undefined };
     throw error;

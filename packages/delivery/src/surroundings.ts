@@ -2,7 +2,7 @@
 import type { Context, HttpSession } from "@strongroom/client/http";
 import type { Outage } from "./outage.ts";
 import type { Reports } from "./reports.ts";
-import type { Activity } from "./types.ts";
+import type { Activity, DeliveryOptions } from "./types.ts";
 
 export interface Surroundings {
   readonly session: HttpSession;
@@ -16,4 +16,5 @@ export interface Surroundings {
   readonly follows: boolean;
   readonly reports: Reports;
   readonly note: (kind: Activity["kind"], path: string) => void;
+  readonly onWrite?: DeliveryOptions["onWrite"];
 }

@@ -35,6 +35,8 @@ export interface DeliveryOptions {
   readonly onDiscoveryProblem?: ((problem: Error) => void) | undefined;
   /** Counts what the delivery does, for metrics and logs. */
   readonly onActivity?: ((activity: Activity) => void) | undefined;
+  /** Receives each write that the server has taken for a reader. */
+  readonly onWrite?: ((write: Write) => void) | undefined;
   /** How long a replaced credential stays valid after its last consumer has moved on. Default: 30 s. */
   readonly overlapMs?: number | undefined;
   /** How often a secret is read that no watch covers. Default: 5 minutes. */
@@ -53,6 +55,12 @@ export interface Activity {
   readonly kind: "login" | "read" | "issue" | "renew" | "revoke";
   /** The path of the request. It contains no secret. */
   readonly path: string;
+}
+
+export interface Write {
+  readonly path: string;
+  /** The response. */
+  readonly secret: Secret;
 }
 
 /** The outside world, which tests replace. */

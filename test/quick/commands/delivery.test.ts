@@ -60,6 +60,38 @@ describe("render", () => {
     expect(site.outside.live.size).toBe(1);
   });
 
+  it("revokes secret IDs and certificates after a dry run or a failure, and names what stays", async () => {
+    const site = await open();
+    await site.write("sys/auth/approle", { type: "approle" });
+    await site.write("auth/approle/role/ci", {});
+    await site.write("sys/mounts/pki", { type: "pki" });
+    await site.write("pki/root/generate/internal", { common_name: "ca", key_type: "ec", ttl: "48h" });
+    await site.write("pki/roles/web", { allow_any_name: true, key_type: "ec", no_store: true, ttl: "1h" });
+    await site.policy("issuer", 'path "auth/approle/role/ci/secret-id" { capabilities = ["update"] }');
+    const { out: token } = await site.run("token create -policy=issuer -field=token");
+    const secretId = '{{ $_ := secret "auth/approle/role/ci/secret-id" "metadata={}" }}';
+    const both = `${secretId}{{ $_ := pkiCert "pki/issue/web" "common_name=a" "format=pem_bundle" }}`;
+    const count = async (path: string) => (await site.json<string[]>(`list -format=json ${path}`)).length ?? 0;
+    const left = async () => [await count("auth/approle/role/ci/secret-id"), await count("pki/certs/revoked")];
+    expect(await site.run({ line: "render -dry-run -", input: both })).toEqual({ code: 0, out: "", err: "" });
+    expect((await site.run({ line: "render -", input: `${both}{{ secret "secret/none" }}` })).code).toBe(1);
+    expect(await left()).toEqual([0, 2]);
+    expect(
+      await site.session(
+        { line: "render -", input: both },
+        { line: "render -dry-run -", input: secretId, token: token.trim() },
+        { line: "render -dry-run -", input: '{{ $_ := secret "auth/token/create" "type=batch" "policies=issuer" }}' },
+      ),
+    ).toMatchInlineSnapshot(`
+      "$ render -
+      $ render -dry-run -
+      ! WARNING! The secret ID with the accessor <id> from auth/approle/role/ci/secret-id is still valid: its revocation was refused with status 403.
+      $ render -dry-run -
+      ! WARNING! The write to auth/token/create was real, and nothing takes it back."
+    `);
+    expect(await left()).toEqual([2, 2]);
+  });
+
   it("fails a dry run whose file could not be written, and creates no folder in one", async () => {
     const site = await open();
     site.file("app.tpl", "text");

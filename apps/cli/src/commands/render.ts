@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { checkOutput, renderOnce, writeOutput } from "@strongroom/agent";
-import { auth } from "@strongroom/delivery";
+import { auth, type Delivery, type Leftover, replyOf, undoWrite, type Write } from "@strongroom/delivery";
 import { requireUnix } from "@strongroom/os";
-import { StrongroomError } from "@strongroom/runtime";
+import { asUtf8, StrongroomError } from "@strongroom/runtime";
 import { attempt, EXIT, LocalError, RemoteError } from "../errors.ts";
 import { switchValue } from "../input/flags.ts";
 import { commandError, openDelivery } from "../run/open-delivery.ts";
@@ -12,7 +12,7 @@ export const render: Command = defineApiCommand({
   usage: "[options] FILE",
   description: `Renders a template of the agent once, with this command's token, and prints the result. With "-" the template comes from standard input. Nothing is printed or written unless the whole template succeeds.
 
-Credentials that the template requests are real, also with -dry-run. Their leases are not renewed. After a failure or a dry run they are revoked.
+Credentials that the template requests are real, also with -dry-run. Their leases are not renewed. After a failure or a dry run, leases, tokens, secret IDs and X.509 certificates are revoked, and a warning names each other write, which stays.
 
   strongroom render app.env.tpl
   strongroom render -out=app.env -perms=0640 app.env.tpl`,
@@ -36,9 +36,7 @@ Credentials that the template requests are real, also with -dry-run. Their lease
   async run(context, { readConnection, flags, positional: [file = ""] }) {
     const { terminal, environment } = context;
     const { out, perms = "0600", "dry-run": isDry, "error-on-missing-key": isStrict } = flags;
-    if (!/^0?[0-7]{3}$/.test(perms)) throw new LocalError(`Invalid -perms "${perms}": give a mode such as 0640.`);
-    if (out === undefined && flags.perms !== undefined) throw new LocalError("-perms needs -out=FILE.");
-    if (flags.perms !== undefined) requireUnix("-perms", "Only you can read the file there.");
+    if (flags.perms !== undefined) checkPerms(perms, out);
     const settings = {
       source:
         file === "-" ? await terminal.readInput() : attempt("Cannot read the template", () => readFileSync(file), "."),
@@ -50,7 +48,8 @@ Credentials that the template requests are real, also with -dry-run. Their lease
     };
     const connection = readConnection();
     const login = connection.token === undefined ? undefined : auth.token(connection.token);
-    const delivery = openDelivery(connection, { login, follows: false });
+    const writes: Write[] = [];
+    const delivery = openDelivery(connection, { login, follows: false, onWrite: (write) => writes.push(write) });
     const explain = async (thrown: Error, path = "a computed path"): Promise<Error> => {
       const error = await commandError(thrown, connection);
       return error instanceof RemoteError
@@ -76,7 +75,35 @@ Credentials that the template requests are real, also with -dry-run. Their lease
         ? new LocalError(`Cannot render: ${error.message}.`, { cause: error })
         : error;
     } finally {
+      if (!isInUse) terminal.error(await undoAll(delivery, writes, settings.source));
       await delivery.close({ revoke: !isInUse });
     }
   },
 });
+
+function checkPerms(perms: string, out: string | undefined): void {
+  if (!/^0?[0-7]{3}$/.test(perms)) throw new LocalError(`Invalid -perms "${perms}": give a mode such as 0640.`);
+  if (out === undefined) throw new LocalError("-perms needs -out=FILE.");
+  requireUnix("-perms", "Only you can read the file there.");
+}
+
+/** Returns a line of warning for each write that stays. */
+async function undoAll(delivery: Delivery, writes: readonly Write[], template: Uint8Array): Promise<string> {
+  const source = Buffer.from(asUtf8(template));
+  const warnings: string[] = [];
+  for (const write of writes) {
+    const leftover = await undoWrite(delivery, write);
+    // A path that the template has computed may hold a secret.
+    const path = source.includes(write.path) ? write.path : "a computed path";
+    if (leftover !== undefined) warnings.push(`WARNING! ${leftoverText(leftover, path)}\n`);
+  }
+  return warnings.join("");
+}
+
+function leftoverText(leftover: Leftover, path: string): string {
+  if (leftover.kind === "write") return `The write to ${path} was real, and nothing takes it back.`;
+  const { kind, id, error } = leftover;
+  const status = replyOf(error)?.status;
+  const failure = status === undefined ? "has got no response" : `was refused with status ${status}`;
+  return `The ${kind} ${kind === "secret ID" ? "with the accessor " : ""}${id} from ${path} is still valid: its revocation ${failure}.`;
+}
