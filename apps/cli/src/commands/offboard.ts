@@ -1,3 +1,4 @@
+import { NEEDS_APPROVAL } from "@strongroom/workflows/plan-check";
 import { LocalError } from "../errors.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { confirm } from "../input/question.ts";
@@ -23,7 +24,10 @@ Exit codes: 0 for "Ended", 3 for "Not ended" or if audit records are missing, 1 
   strongroom offboard auth/approle/role/ci`,
   flags: {
     ...FORMAT_FLAG,
-    plan: { kind: "switch", help: "List what the client holds and knows, and change nothing." },
+    plan: {
+      kind: "switch",
+      help: "List what the client holds and knows, and what a run with the other flags would leave. Change nothing.",
+    },
     rotate: { kind: "switch", help: 'Rotate the secrets under "Replace" that have a rotation.' },
     "destroy-secret-ids": {
       kind: "switch",
@@ -55,7 +59,10 @@ Exit codes: 0 for "Ended", 3 for "Not ended" or if audit records are missing, 1 
     if (secretIds.destroy_secret_ids && secretIds.adopt_secret_ids)
       throw new LocalError("-destroy-secret-ids and -adopt-secret-ids exclude each other.");
     const path = `sys/offboard/${name}`;
-    const query = since === "" ? {} : { since };
+    const wish = { since, rotate, self, ...secretIds };
+    const query = Object.fromEntries(
+      Object.entries(wish).flatMap(([key, value]) => (value ? [[key, `${value}`]] : [])),
+    );
     const plan = () => api.call({ method: "GET", path, query });
     if (!flags.plan && !flags.yes && terminal.ask !== undefined) {
       const planned = reportOf((await plan()).json);
@@ -63,9 +70,10 @@ Exit codes: 0 for "Ended", 3 for "Not ended" or if audit records are missing, 1 
       const question = `Offboard ${withoutControls(planned.client.name)}${rotate ? " and rotate" : ""}?`;
       await confirm(terminal, { question });
     }
-    const body = JSON.stringify({ since, rotate, self, ...secretIds });
+    const body = JSON.stringify(wish);
     const { json } = await (flags.plan ? plan() : api.call({ method: "PUT", path, body }));
     const report = reportOf(json);
+    if (report.needs_approval) api.warn(NEEDS_APPROVAL);
     await print(context, format, { body: json ?? {}, table: () => reportText(report) });
     return exitCodeOf(report.verdict);
   },

@@ -1,6 +1,7 @@
 /** Ends the logins, tokens, links and webhooks of a client. Each step can be repeated. */
-import { enterNamespace, isBehindSeal, type Namespace, noteOffboarding } from "@strongroom/core/common";
+import { enterNamespace, inNamespace, isBehindSeal, type Namespace, noteOffboarding } from "@strongroom/core/common";
 import { requireRankFor } from "@strongroom/core/identity";
+import { PermissionDeniedError, plainMessage } from "@strongroom/core/request";
 import { recordSubject } from "@strongroom/core/token";
 import { asOffboarded, isOffboarded } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
@@ -43,6 +44,26 @@ export async function endLogins(run: Offboarding, target: Target): Promise<void>
     noteOffboarding(run.services.identities.rows, tx, subjects);
   });
   if (role !== undefined) await run.request("delete", run.report.pathOf(client.namespace, role));
+}
+
+/** For a plan: reports as problems what would keep `endLogins` from its work. */
+export async function foreseeLogins(run: Offboarding, { client, entity, role }: Target): Promise<void> {
+  const { report, services, context } = run;
+  try {
+    if (entity !== undefined)
+      await run.review(({ tx }) =>
+        inNamespace(tx, client.namespace, () => requireRankFor(services.identities, tx, context.bearer, entity)),
+      );
+  } catch (error) {
+    if (!(error instanceof PermissionDeniedError)) throw error;
+    report.problems.add(plainMessage(error));
+  }
+  if (role === undefined) return;
+  const path = report.pathOf(client.namespace, role);
+  await run.foresee([{ operation: "delete", path }]);
+  const failure = run.failures.get(path);
+  if (failure !== undefined)
+    report.problems.add(`${path} would still accept logins. Its deletion would fail: ${failure}`);
 }
 
 /** Marks an entity of the transaction's namespace as offboarded, if it exists. Only an administrator offboards another. */

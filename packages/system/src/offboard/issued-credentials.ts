@@ -11,8 +11,9 @@ import type { Review } from "../access/review.ts";
 import { inCommands } from "./end-access.ts";
 import type { HeldLease } from "./held-leases.ts";
 import { type Holdings, holdingsOf } from "./holdings.ts";
-import { adoptLogins, endLogins, loginsWithout, REMEDY, reportLogins } from "./issued-logins.ts";
+import { adoptLogins, endLogins, foreseeIssuedLogins, loginsWithout, REMEDY, reportLogins } from "./issued-logins.ts";
 import type { Offboarding } from "./offboarding.ts";
+import type { Target } from "./target.ts";
 
 export interface CredentialWish {
   /** What happens to the client's own. */
@@ -57,26 +58,56 @@ export async function settleCredentials(
   return [...leases, ...(await endLogins(run, withoutAdopted(await look(), credentials), own))];
 }
 
-/** Lists the credentials and logins that are left. `skipped` is the path of a role that the offboarding deletes, and reports itself. */
-export async function reportCredentials(
-  run: Offboarding,
-  client: Client,
-  holdings: Holdings,
-  skipped?: string,
-): Promise<void> {
-  const { report } = run;
-  const { own, unowned, valid } = await credentialsOf(run, client);
+/** Lists the credentials and logins that are left. */
+export async function reportCredentials(run: Offboarding, target: Target, holdings: Holdings): Promise<void> {
+  const { own, unowned, valid } = await credentialsBeside(run, target);
   reportLogins(run, loginsWithout(holdings, valid));
+  reportOwn(run, own, "has failed");
+  reportUnowned(run, unowned);
+}
+
+/** For a plan: lists what `settleCredentials` would do, and what would be left. */
+export async function foreseeCredentials(
+  run: Offboarding,
+  target: Target,
+  holdings: Holdings,
+  wish: CredentialWish,
+): Promise<void> {
+  const { own, unowned, valid } = await credentialsBeside(run, target);
+  foreseeIssuedLogins(run, loginsWithout(holdings, valid), wish.own);
+  if (wish.own === "destroy") {
+    const oneOfEachRole = new Map(own.map((each) => [destroyPath(run, each), each.destroy.body]));
+    await run.foresee([...oneOfEachRole].map(([path, body]) => ({ operation: "update", path, body })));
+  }
+  const stays = (each: Found): boolean => wish.own === "keep" || run.failures.has(destroyPath(run, each));
+  for (const each of own) if (!stays(each)) list(run, each, `to ${wish.own}`);
+  reportOwn(run, own.filter(stays), "would fail");
+  if (wish.adoptsUnowned) for (const each of unowned) list(run, each, "to adopt");
+  else reportUnowned(run, unowned);
+}
+
+/** Leaves out those of the role that the offboarding deletes, and reports itself. */
+async function credentialsBeside(run: Offboarding, { client, role }: Target): Promise<Credentials> {
+  const { own, unowned, valid } = await credentialsOf(run, client);
+  const skipped = role && run.report.pathOf(client.namespace, role);
+  const isBeside = (each: Found): boolean => roleOf(run, each) !== skipped;
+  return { own: own.filter(isBeside), unowned: unowned.filter(isBeside), valid };
+}
+
+function reportOwn(run: Offboarding, own: readonly Found[], fails: "has failed" | "would fail"): void {
+  const { report } = run;
   for (const [role, some] of Map.groupBy(own, (each) => roleOf(run, each))) {
-    if (role === skipped) continue;
     for (const each of some) list(run, each, "live");
     report.undecided.add("own");
     const failed = some.map((each) => destroyPath(run, each)).find((path) => run.failures.has(path));
-    const remedy = failed ? `the update of ${failed} has failed: ${run.failures.get(failed)}` : REMEDY;
+    const remedy = failed ? `the update of ${failed} ${fails}: ${run.failures.get(failed)}` : REMEDY;
     report.problems.add(`${role} accepts ${counted(some)} that the client has made: ${remedy}`);
   }
+}
+
+function reportUnowned(run: Offboarding, unowned: readonly Found[]): void {
+  const { report } = run;
   for (const [role, some] of Map.groupBy(unowned, (each) => roleOf(run, each))) {
-    if (role === skipped) continue;
     for (const each of some) list(run, each, "unowned");
     report.undecided.add("unowned");
     const detail = `accepts ${counted(some)} without an owner: destroy those that the client may know, and take the others with -adopt-unowned-secret-ids`;

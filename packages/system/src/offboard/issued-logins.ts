@@ -32,6 +32,17 @@ export function reportLogins({ report }: Offboarding, { tokens, standing }: Hold
   }
 }
 
+/** For a plan. Either wish settles the tokens, but an adoption leaves the standing access. */
+export function foreseeIssuedLogins(
+  run: Offboarding,
+  { tokens, standing }: Holdings["issued"],
+  wish: "keep" | "destroy" | "adopt",
+): void {
+  for (const token of tokens) run.report.token(token, "live");
+  for (const each of standing) run.report.standing(each);
+  reportLogins(run, { tokens: wish === "keep" ? tokens : [], standing: wish === "destroy" ? [] : standing });
+}
+
 /** Makes the caller the owner of the tokens' secret IDs. */
 export async function adoptLogins(run: Offboarding, tokens: readonly HeldToken[]): Promise<void> {
   const { store, batchLogins } = run.services.tokens;

@@ -3,7 +3,7 @@
 import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { dismissTimedChanges } from "@strongroom/core/expiring";
-import { invalidField, refused } from "@strongroom/logical";
+import { type Fields, invalidField, refused } from "@strongroom/logical";
 import { readPath } from "@strongroom/runtime/typed-path";
 import { atPlace, placesOf } from "../access/places.ts";
 import { namedSecret } from "../access/secret-names.ts";
@@ -11,74 +11,73 @@ import { dismissIrrevocable } from "./irrevocable.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
 import { markPath } from "./mark.ts";
 import { Offboarding } from "./offboarding.ts";
-import { offboard, plan } from "./steps.ts";
+import { offboard, plan, type Wish } from "./steps.ts";
 
 type Services = Offboarding["services"] & Pick<CoreServices, "bounds">;
+
+const FIELDS = {
+  client: { type: "string", description: "A name of an entity or a login, the path of a role, or an accessor." },
+  since: {
+    type: "string",
+    description: "The start of the audit search: a duration such as 720h, or a time (default: all records).",
+    default: "",
+  },
+  rotate: { type: "bool", description: "Rotate the known secrets that have a rotation.", default: false },
+  self: {
+    type: "bool",
+    description: 'Go on although the client has the token of this request. The plan then has "needs_self".',
+    default: false,
+  },
+  destroy_secret_ids: {
+    type: "bool",
+    description: "Destroy the secret IDs that the client has made, and revoke the tokens of their logins.",
+    default: false,
+  },
+  adopt_secret_ids: {
+    type: "bool",
+    description: "Keep the secret IDs that the client has made, with the caller as their owner.",
+    default: false,
+  },
+  adopt_unowned_secret_ids: {
+    type: "bool",
+    description: "Make the caller the owner of all secret IDs that have none.",
+    default: false,
+  },
+} as const;
 
 export function offboardPaths(services: Services, systems: () => readonly SystemBackend[]): readonly SystemPath[] {
   return [offboardPath(services, systems), markPath(services), dismissPath(services)];
 }
 
 function offboardPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
-  const sinceOf = (since: string): string =>
-    parseSearchQuery({ ...EVERY_REQUEST, since }, services.dependencies.clock.wallMs()).since;
+  const wishOf = (fields: Fields<typeof FIELDS>): Wish => ({
+    name: fields.get("client") ?? "",
+    since: parseSearchQuery({ ...EVERY_REQUEST, since: fields.get("since") }, services.dependencies.clock.wallMs())
+      .since,
+    rotates: fields.get("rotate"),
+    includesSelf: fields.get("self"),
+    credentials: {
+      own: fateOf({ destroys: fields.get("destroy_secret_ids"), adopts: fields.get("adopt_secret_ids") }),
+      adoptsUnowned: fields.get("adopt_unowned_secret_ids"),
+    },
+  });
   return defineSystemPath({
     pattern: "offboard/*client",
     effect: "revocation",
     access: "sudo",
     run: "effect",
     idempotent: true,
-    fields: {
-      client: { type: "string", description: "A name of an entity or a login, the path of a role, or an accessor." },
-      since: {
-        type: "string",
-        description: "The start of the audit search: a duration such as 720h, or a time (default: all records).",
-        default: "",
-      },
-      rotate: { type: "bool", description: "Rotate the known secrets that have a rotation.", default: false },
-      self: {
-        type: "bool",
-        description: 'Go on although the client has the token of this request. The plan then has "needs_self".',
-        default: false,
-      },
-      destroy_secret_ids: {
-        type: "bool",
-        description: "Destroy the secret IDs that the client has made, and revoke the tokens of their logins.",
-        default: false,
-      },
-      adopt_secret_ids: {
-        type: "bool",
-        description: "Keep the secret IDs that the client has made, with the caller as their owner.",
-        default: false,
-      },
-      adopt_unowned_secret_ids: {
-        type: "bool",
-        description: "Make the caller the owner of all secret IDs that have none.",
-        default: false,
-      },
-    },
+    fields: FIELDS,
     operations: {
       read: {
-        summary: "List what a client holds and knows.",
+        summary: "List what a client holds and knows, and what a write with these parameters would leave.",
         handler: (context, fields) =>
-          plan(new Offboarding(services, context, fields.schemas, systems()), {
-            name: fields.get("client") ?? "",
-            since: sinceOf(fields.get("since")),
-          }),
+          plan(new Offboarding(services, context, fields.schemas, systems()), wishOf(fields)),
       },
       update: {
         summary: "End the access of a client.",
         handler: (context, fields) =>
-          offboard(new Offboarding(services, context, fields.schemas, systems()), {
-            name: fields.get("client") ?? "",
-            since: sinceOf(fields.get("since")),
-            rotates: fields.get("rotate"),
-            includesSelf: fields.get("self"),
-            credentials: {
-              own: fateOf({ destroys: fields.get("destroy_secret_ids"), adopts: fields.get("adopt_secret_ids") }),
-              adoptsUnowned: fields.get("adopt_unowned_secret_ids"),
-            },
-          }),
+          offboard(new Offboarding(services, context, fields.schemas, systems()), wishOf(fields)),
       },
     },
     synopsis: "Offboard a person, a role or a token.",
@@ -87,7 +86,7 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
       'secrets that the client knows as due. "verdict" and "clean" answer whether the client cannot log in and nothing ' +
       'with its origin works, and "problems" has the reasons. They are also not positive while audit records are missing. "replace" and "review" are left to the operator, ' +
       '"not_searched" names the gaps of these lists, and "open_items" counts all three. ' +
-      '"undecided_secret_ids" has "own" or "unowned" while such secret IDs are neither destroyed nor adopted. It covers the trash, and can be repeated.',
+      '"undecided_secret_ids" has "own" or "unowned" while such secret IDs are neither destroyed nor adopted. A plan has "needs_approval" if a gate would hold the write. It covers the trash, and can be repeated.',
   });
 }
 

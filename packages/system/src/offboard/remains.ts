@@ -7,17 +7,23 @@ import { isEntityId, resolveClient } from "../access/resolve-client.ts";
 import { foldersWithoutApprover } from "../shares/share-conditions.ts";
 import { type Holdings, holdingsOf } from "./holdings.ts";
 import { reportInvitations } from "./invitations.ts";
-import { reportCredentials } from "./issued-credentials.ts";
+import { type CredentialWish, foreseeCredentials, reportCredentials } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";
 import type { Target } from "./target.ts";
 
 /** Reports what an offboarding would end, and as problems what it would leave. */
-export async function reportPlanned(run: Offboarding, target: Target, holdings: Holdings): Promise<void> {
+export async function reportPlanned(
+  run: Offboarding,
+  target: Target,
+  holdings: Holdings,
+  wish: CredentialWish,
+): Promise<void> {
   const { report } = run;
   if (target.entity ?? target.role) report.login(target, target.entity?.disabled === true ? "disabled" : "enabled");
   for (const token of holdings.tokens) if (token.isLive) report.token(token, "live");
   await reportJoinTokens(run, target.client);
   await reportInvitations(run, target.client, holdings.namespaces);
+  await foreseeCredentials(run, target, holdings, wish);
   await reportLasting(run, target, holdings);
 }
 
@@ -37,6 +43,7 @@ export async function reportRemains(run: Offboarding, target: Target): Promise<H
     report.problems.add(`the link of ${path} still works: withdraw the invitation`);
   if (await reportJoinTokens(run, client))
     report.problems.add("a join token of the client still works: repeat the request when it has expired");
+  await reportCredentials(run, target, holdings);
   await reportLasting(run, target, holdings);
   return holdings;
 }
@@ -52,9 +59,8 @@ export function reportSealed({ report }: Offboarding, { namespaces }: Holdings):
 /** Reports the access that no step ends by itself. */
 async function reportLasting(run: Offboarding, target: Target, holdings: Holdings): Promise<void> {
   const { report } = run;
-  const { client, role, doubt } = target;
+  const { client, doubt } = target;
   for (const each of holdings.standing) report.standing(each);
-  await reportCredentials(run, client, holdings, role && report.pathOf(client.namespace, role));
   if (holdings.isAbove) report.problems.add("the client belongs to a namespace above this one: offboard it there");
   if (doubt !== undefined) report.doubts.add(doubt);
   if (client.kind === "unknown" && isEntityId(client.name))

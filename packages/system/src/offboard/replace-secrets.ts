@@ -18,11 +18,11 @@ const ROTATIONS_AT_A_TIME = 8;
 /** A static role with two users changes one password in each rotation. */
 const ROTATIONS_OF_A_SECRET = 2;
 
-/** `action` includes those before it: a rotation also marks. */
+/** A plan neither marks nor rotates. */
 export async function listToReplace(
   run: Offboarding,
   findings: Findings,
-  { action, since }: { readonly action: "list" | "mark" | "rotate"; readonly since: string },
+  { isPlan, rotates, since }: { readonly isPlan: boolean; readonly rotates: boolean; readonly since: string },
 ): Promise<void> {
   const { report, within } = run;
   const { history, holdings } = findings;
@@ -32,12 +32,15 @@ export async function listToReplace(
   const findAll = () =>
     run.review(async (review) => knownSecrets(review, within, await readPlaces(review, within, reads), holdings));
   const find = async () => (await findAll()).filter(({ keys }) => keys.length > 0);
-  await markTrashed(run, known, action === "list" ? "list" : "mark");
-  if (action !== "list") await markDue(run, await findAll());
-  const rotated = action === "rotate" ? await rotate(run, find) : undefined;
+  await markTrashed(run, known, isPlan ? "list" : "mark");
+  if (!isPlan) await markDue(run, await findAll());
+  const rotated = rotates && !isPlan ? await rotate(run, find) : undefined;
   const secrets = await find();
-  for (const secret of secrets)
-    report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle || whyNotRotated(run, secret, rotated));
+  if (rotates && isPlan) await foreseeRotations(run, secrets);
+  for (const secret of secrets) {
+    const detail = isPlan ? whyNotRotatable(run, secret) : whyNotRotated(run, secret, rotated);
+    report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle || detail);
+  }
   const listed = new Set([...secrets.map(({ path }) => path), ...(rotated ?? [])]);
   report.readable = await run.review((review) => countReadable(review, within, findings, listed));
   for (const namespace of holdings.namespaces.filter((each) => lockedBy(each)))
@@ -71,6 +74,18 @@ async function rotate(run: Offboarding, find: () => Promise<readonly KnownSecret
     });
   }
   return rotated;
+}
+
+function foreseeRotations(run: Offboarding, secrets: readonly KnownSecret[]): Promise<void> {
+  return run.foresee(
+    secrets.flatMap(({ rotatePath: path, rotateFields: body, obstacle }) =>
+      path === undefined || obstacle !== "" ? [] : { operation: "update" as const, path, body },
+    ),
+  );
+}
+
+function whyNotRotatable({ failures }: Offboarding, { rotatePath = "" }: KnownSecret): string {
+  return failures.has(rotatePath) ? `would not be rotated: ${failures.get(rotatePath)}` : "";
 }
 
 /** Empty unless the secret was to be rotated. */

@@ -19,6 +19,13 @@ const UNCHECKED =
 type Item = { readonly [member: string]: JsonValue };
 type List = "logins" | "tokens" | "leases" | "standing" | "grants" | "secrets" | "replace" | "review";
 
+interface Circumstances {
+  readonly isPlan: boolean;
+  readonly since: string;
+  readonly isSelf?: boolean;
+  readonly needsApproval?: boolean;
+}
+
 /** An item that is added again replaces the earlier one, so each has its last state. */
 export class Report {
   /** What still works. */
@@ -111,10 +118,7 @@ export class Report {
     return this.problems.size + this.doubts.size === 0;
   }
 
-  response(
-    { client, label }: Target,
-    { isPlan, isSelf, since }: { readonly isPlan: boolean; readonly since: string; readonly isSelf?: boolean },
-  ): LogicalResponse {
+  response({ client, label }: Target, { isPlan, isSelf, needsApproval, since }: Circumstances): LogicalResponse {
     const lists = Object.entries(this.#lists);
     const verdict = verdictOf({ against: [...this.problems], doubts: [...this.doubts, ...this.lacking] });
     const { replace, review } = this.#lists;
@@ -126,6 +130,7 @@ export class Report {
       },
       ...(!isPlan && { clean: verdict.answer === "yes" }),
       ...Object.fromEntries(lists.map(([name, items]) => [name, [...items.values()].slice(0, ITEMS_MAX)])),
+      ...(needsApproval && { needs_approval: true }),
       ...(isSelf && { needs_self: true }),
       not_searched: [...this.gaps],
       open_items: replace.size + review.size + this.gaps.size,

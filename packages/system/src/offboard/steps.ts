@@ -8,7 +8,7 @@ import { clientSubjects } from "@strongroom/core/token";
 import { invalid, type LogicalResponse, refused } from "@strongroom/logical";
 import { unknownClient } from "../access/resolve-client.ts";
 import { reportLeases } from "./await-leases.ts";
-import { endHoldings, endLogins, heldBy } from "./end-access.ts";
+import { endHoldings, endLogins, foreseeLogins, heldBy } from "./end-access.ts";
 import { endTrashed } from "./end-trashed.ts";
 import { History } from "./history.ts";
 import { holdingsOf, ownerTest } from "./holdings.ts";
@@ -34,24 +34,29 @@ export interface Wish {
   readonly credentials: CredentialWish;
 }
 
-/** Changes nothing. */
-export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">): Promise<LogicalResponse> {
+/** Changes nothing. It follows the order of `offboard`. */
+export async function plan(run: Offboarding, wish: Wish): Promise<LogicalResponse> {
   const { report } = run;
   const { target, history, isSelf, rolePolicies } = await open(run, wish);
   await history?.addReads();
   const client = history?.client ?? target.client;
   const { holdings, leases } = await heldBy(run, target, client);
-  if (isSelf) report.problems.add("the client has the token of this request");
-  if (!(await mayOffboard(run, wish.name))) report.problems.add("this token may read the plan, but not offboard");
+  if (isSelf && !wish.includesSelf) report.problems.add("the client has the token of this request");
+  const needsApproval = await foreseeRequest(run, wish);
+  await foreseeLogins(run, target);
+  run.hasLostToken = isSelf && wish.includesSelf;
   for (const lease of leases) report.lease(lease);
-  await reportPlanned(run, { ...target, client }, holdings);
+  await reportPlanned(run, { ...target, client }, holdings, wish.credentials);
   await endTrashed(run, { ...target, client }, "list");
+  const rotates = wish.rotates && report.hasEnded;
+  if (wish.rotates && !rotates)
+    report.warnings.add("Nothing would be rotated, because the client could read the new values.");
   await reportIrrevocable(run, client);
   reportSealed(run, holdings);
   const found = { target, history, holdings, leases, tokens: holdings.tokens, rolePolicies };
-  await listToReplace(run, found, { action: "list", since: wish.since });
+  await listToReplace(run, found, { isPlan: true, rotates, since: wish.since });
   await listToReview(run, found);
-  return report.response(target, { isPlan: true, isSelf, since: wish.since });
+  return report.response(target, { isPlan: true, isSelf, needsApproval, since: wish.since });
 }
 
 /** Throws `LogicalError` before it changes anything if the client is unknown, or is the caller. */
@@ -82,7 +87,7 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
     report.warnings.add("Nothing was rotated, because the client could read the new values.");
   const leases = [...ended.flatMap((each) => each.leases), ...issued];
   const found = { target, history, holdings, leases, tokens: ended.flatMap((each) => each.tokens), rolePolicies };
-  await listToReplace(run, found, { action: rotates ? "rotate" : "mark", since: wish.since });
+  await listToReplace(run, found, { isPlan: false, rotates, since: wish.since });
   await listToReview(run, found);
   await reportLeases(run, client, { own: leases, holdings, sinceMs });
   await reportIrrevocable(run, client);
@@ -92,12 +97,19 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   return report.response(target, { isPlan: false, since: wish.since });
 }
 
-/** A gate does not count, since the caller can ask for its approval. */
-function mayOffboard(run: Offboarding, name: string): Promise<boolean> {
-  const query = { path: `sys/offboard/${name}`, operation: "update", sudo: true, pastGates: true } as const;
-  return run.review(
-    async ({ tx }) => run.services.policies.aclOf(tx, run.context.token, "read").check(query).outcome !== "denied",
-  );
+/** Checks the write that would offboard. Returns true if a gate would hold it, which is no problem: the caller can ask for that. */
+async function foreseeRequest(run: Offboarding, wish: Wish): Promise<boolean> {
+  const { name, since, rotates, includesSelf, credentials } = wish;
+  const body = {
+    ...(since !== "" && { since }),
+    ...(rotates && { rotate: true }),
+    ...(includesSelf && { self: true }),
+    ...(credentials.own !== "keep" && { [`${credentials.own}_secret_ids`]: true }),
+    ...(credentials.adoptsUnowned && { adopt_unowned_secret_ids: true }),
+  };
+  const [prospect] = (await run.prospects([{ operation: "update", path: `sys/offboard/${name}`, body }])).values();
+  if (prospect?.refusal) run.report.problems.add(`this token may read the plan, but not offboard: ${prospect.refusal}`);
+  return prospect?.needs_approval === true;
 }
 
 /** Runs `end` before `look`, and again if something has gone to the trash meanwhile, which `look` may have missed. */
