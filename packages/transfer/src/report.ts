@@ -15,6 +15,8 @@ export interface Report {
 }
 
 export interface PlanReport extends Report {
+  /** True if it lists something that will fail. */
+  readonly fails: boolean;
   /** The text to show before the work. It lacks the lists that the result repeats. */
   readonly preview: () => string;
 }
@@ -31,7 +33,7 @@ export function planReport(plan: Plan, table: Table, others: readonly Counts[] =
   const data = { plan: counts, will_fail: Object.fromEntries(failing), ...leftOutData(plan) };
   const preview = (max?: number): string =>
     table(["What", "New", "Existing"], rows) + listed("Will fail", reasonLines(failing), max);
-  return { body: { data }, table: (max) => preview(max) + leftOutText(plan, max), preview };
+  return { body: { data }, fails: failing.size > 0, table: (max) => preview(max) + leftOutText(plan, max), preview };
 }
 
 /** `reasons` says why a path is different. */

@@ -61,24 +61,6 @@ export async function hasCapability(api: Api, path: string, capability: string):
   return (reply?.data?.capabilities ?? []).some((each) => each === "root" || each === capability);
 }
 
-/** A request that a step will send. */
-export interface Need {
-  readonly path: string;
-  /** "write" stands for create or update. */
-  readonly capability: "write" | "delete";
-}
-
-/** Names the first request that the client's policies forbid. Returns undefined also if it may not ask. */
-export async function lackingRight(api: Api, needs: readonly Need[]): Promise<string | undefined> {
-  for (const { path, capability } of needs) {
-    const reply = await write<{ capabilities: string[] }>(api, "sys/capabilities-self", { path }).catch(orDenied);
-    const wanted = capability === "write" ? ["root", "create", "update"] : ["root", capability];
-    if (reply?.data?.capabilities.some((each) => wanted.includes(each)) === false)
-      return `this token may not ${capability} ${path}`;
-  }
-  return undefined;
-}
-
 /** Returns the server's own words for a refusal. The command's message also has the request. */
 export function reasonOf(error: unknown): string {
   const { refusal, message } = error as Error & { readonly refusal?: { readonly errors: readonly string[] } };

@@ -1,5 +1,6 @@
 /** Asks the server what would become of the requests that a run will send. Every plan uses it. */
-import { type Api, type Call, lackingRight, orDenied, SharingError } from "./api.ts";
+import { type Api, type Call, orDenied, SharingError } from "./api.ts";
+import { denialsOf } from "./capability-check.ts";
 
 export interface PlannedCall extends Pick<Call, "path" | "body"> {
   readonly operation: Call["operation"] | "patch";
@@ -61,10 +62,10 @@ export async function prospectsOf(
     const body = { requests, rehearse: rehearses };
     const reply = await api.send({ operation: "update", path: "sys/request-plan", body }).catch(orDenied);
     const { results = [] } = (reply?.data ?? {}) as { readonly results?: readonly Result[] };
-    for (const [index, call] of requests.entries()) {
-      const result = results[index];
-      if (result === undefined) prospects.push(await byCapabilities(api, call));
-      else if (expects !== undefined && result.subcode === expects)
+    if (results.length === 0) return [...prospects, ...(await byCapabilities(api, calls.slice(start)))];
+    for (const [index, result] of results.entries()) {
+      const call = requests[index] as PlannedCall;
+      if (expects !== undefined && result.subcode === expects)
         prospects.push(...(await prospectsOf(api, [call], { canWait })));
       else prospects.push(prospectOf(call, result, canWait));
     }
@@ -80,8 +81,7 @@ function prospectOf({ path }: PlannedCall, { refusal, needs_approval: isHeld }: 
     : { kind: "refused", reason: `${path} needs an approval, and this command cannot wait for one` };
 }
 
-async function byCapabilities(api: Api, { operation, path }: PlannedCall): Promise<Prospect> {
-  if (operation !== "update" && operation !== "delete") return { kind: "unchecked" };
-  const reason = await lackingRight(api, [{ path, capability: operation === "update" ? "write" : "delete" }]);
-  return reason === undefined ? { kind: "unchecked" } : { kind: "refused", reason };
+async function byCapabilities(api: Api, calls: readonly PlannedCall[]): Promise<readonly Prospect[]> {
+  const denials = await denialsOf(api, calls);
+  return denials.map((reason) => (reason === undefined ? { kind: "unchecked" } : { kind: "refused", reason }));
 }

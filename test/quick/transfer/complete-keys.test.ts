@@ -179,7 +179,7 @@ describe("a complete move of keys and passwords", () => {
       "identity/ TOTP enrolments": [0, 1, 1],
       "auth/userpass/ passwords": [0, 1, 2],
     });
-    expect(to.seen.filter((one) => /^update (?!sys\/import-record(?:-stamp|\/gaps\/list)?$)/.test(one))).toEqual([]);
+    expect(to.writes.filter((one) => /^update (?!sys\/import-record(?:-stamp|\/gaps\/list)?$)/.test(one))).toEqual([]);
   });
 
   it("proves what the source can confirm, and calls all else that is missing a gap", async () => {

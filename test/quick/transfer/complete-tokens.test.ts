@@ -116,7 +116,7 @@ describe("a complete move of tokens, secret IDs and leases", () => {
     expect(out).toMatch(/Mount +What +To copy +Left\n/);
     expect(out).toMatch(/auth\/token\/ +tokens +6 +9\n/);
     expect(out).toMatch(/auth\/approle\/ +secret IDs +2 +4\n/);
-    expect(to.seen.filter((one) => /^update (?!sys\/import-record(?:\/gaps\/list)?$)/.test(one))).toEqual([]);
+    expect(to.writes.filter((one) => /^update (?!sys\/import-record(?:\/gaps\/list)?$)/.test(one))).toEqual([]);
   });
 
   it("says for each thing that stays behind why it does, and whether that is a gap", async () => {

@@ -80,9 +80,7 @@ describe("imports of a whole server, one after the other", () => {
         { what: "secrets in team/kv/", new: 1, existing: 0 },
       ]),
     );
-    expect(new Set(to.seen.filter((one) => !/^(?:read|list|help|scan) /.test(one)))).toEqual(
-      new Set(["update sys/import-record", "update sys/import-record/gaps/list"]),
-    );
+    expect(new Set(to.writes)).toEqual(new Set(["update sys/import-record", "update sys/import-record/gaps/list"]));
   });
 
   it("stops when the destination is unavailable, and leaves a gap that holds up the cut-over", async () => {

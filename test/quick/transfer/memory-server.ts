@@ -38,6 +38,13 @@ export class MemoryServer extends MemoryCluster {
     return server;
   }
 
+  /** Those of `seen` that neither read nor ask about rights. */
+  get writes(): readonly string[] {
+    return this.seen.filter(
+      (key) => !/^(?:(?:read|list|help|scan) |update sys\/(?:capabilities-self|request-plan)$)/.test(key),
+    );
+  }
+
   get host(): string {
     return `127.0.0.1:${this.#listener.port}`;
   }
@@ -89,7 +96,10 @@ export class MemoryServer extends MemoryCluster {
 
   /** Works like `run`, and returns the members of the report beside the exit code. */
   async report(args: readonly string[], options: Parameters<MemoryServer["run"]>[1] = {}): Promise<Body> {
-    const { code, out, err } = await this.run(args, { ...options, environment: { VAULT_FORMAT: "json" } });
+    const { code, out, err } = await this.run(args, {
+      ...options,
+      environment: { ...options.environment, VAULT_FORMAT: "json" },
+    });
     if (out === "") throw new Error(err);
     return { code, ...JSON.parse(out).data };
   }

@@ -57,7 +57,7 @@ const REMOTE_ADVICE: Advice = {
 const FLAGS = {
   ...CONNECTION_FLAGS,
   ...FORMAT_FLAG,
-  plan: { kind: "switch", help: "Show what would be done, and do nothing." },
+  plan: { kind: "switch", help: "Show what would be done, and do nothing. Exit with 2 if something will fail." },
   only: {
     kind: "list",
     value: "PATH",
@@ -250,8 +250,11 @@ async function exportFile({ context, flags, progress }: Invocation, api: PacedAp
   const keys = flags.plan ? { recipients: flags.recipient } : await fileKeys(context, "export", flags);
   const file = new ExportFileTarget(path, keys);
   await file.check();
-  const plan = await planFile(await readForExport(api, new Selection(flags.only)), table);
-  if (flags.plan) return print(context, format, plan);
+  const plan = await planFile(await readForExport(api, new Selection(flags.only)), table, { checksRights: flags.plan });
+  if (flags.plan) {
+    await print(context, format, plan);
+    return exitCodeOfPlan(plan);
+  }
   if (format === "table") context.terminal.out(`${plan.preview()}\n`);
   const { report, failed } = await plan.write(file, progress);
   await print(context, format, report);
@@ -290,8 +293,8 @@ async function runImport(invocation: Invocation, given: Ends): Promise<Imported>
     const planned = importPlanReport(plan, foreseen, table);
     if (flags.plan) {
       const report = await withOpenSettings(planned, plan, placeFlags(flags));
-      const code = await printReport(context, flags, { ...foreseen, report, findings: report.findings, isLast });
-      return { ...foreseen, code };
+      await printReport(context, flags, { ...foreseen, report, findings: report.findings, isLast });
+      return { ...foreseen, code: exitCodeOfPlan(planned) };
     }
     context.terminal.out(`${planned.preview()}\n`);
   } else if (confirms || format !== "table") context.terminal.error(doomed);
@@ -304,6 +307,10 @@ async function runImport(invocation: Invocation, given: Ends): Promise<Imported>
   // Scheduled exports rely on the exit code, so what an export never contains does not change it.
   if (kind === "export") return { ...outcome, code: failed ? EXIT.remote : EXIT.ok };
   return { ...outcome, code: complete ? EXIT.ok : gained ? EXIT_ACCESS_GAINED : EXIT.remote };
+}
+
+function exitCodeOfPlan({ fails }: { readonly fails: boolean }): number {
+  return fails ? EXIT.remote : EXIT.ok;
 }
 
 /** Adds the open settings of the source, which its copies will keep. */

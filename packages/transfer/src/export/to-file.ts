@@ -4,6 +4,8 @@ import { copySecrets, type Progress, planSecrets } from "../copy-secrets.ts";
 import type { Exported } from "../import/plan.ts";
 import { MOUNTS } from "../import/system-kinds.ts";
 import { listed, outcomeReport, type PlanReport, planReport, type Report, type Table } from "../report.ts";
+import { Rights } from "../rights.ts";
+import { refusedSecrets, sourceNeeds } from "../secret-needs.ts";
 import type { ExportFileTarget } from "./file.ts";
 import { toEntries } from "./lines.ts";
 
@@ -11,13 +13,19 @@ interface FilePlan extends PlanReport {
   write(file: ExportFileTarget, progress: Progress): Promise<{ readonly report: Report; readonly failed: boolean }>;
 }
 
-export async function planFile({ from, unread, leftOut, secrets }: Exported, table: Table): Promise<FilePlan> {
+/** With `checksRights`, the plan also lists the secrets that the token may not read. */
+export async function planFile(
+  { from, unread, leftOut, secrets, source }: Exported,
+  table: Table,
+  { checksRights }: { readonly checksRights: boolean },
+): Promise<FilePlan> {
   const items = [...from.items.values()];
   const entries = items.filter(({ selected }) => selected).flatMap(toEntries);
   const kinds = Map.groupBy(entries, ({ kind }) => kind.replace(/y$/, "ie").replace(/s?$/, "s"));
   const [users = [], roles = []] = ["users", "roles"].map((kind) => kinds.get(kind)?.map(({ path }) => path));
   const names = await planSecrets(secrets, from.kvMounts);
-  const plan = { ...names, leftOut, unread: new Map([...unread, ...names.unread]) };
+  const refused = await refusedSecrets(new Rights(source), checksRights ? names.mounts : [], sourceNeeds);
+  const plan = { ...names, leftOut, unread: new Map([...unread, ...names.unread, ...refused]) };
   const counts = [...kinds].map(([what, { length }]) => ({ what, new: length, existing: 0 }));
   const write: FilePlan["write"] = async (file, progress) => {
     for (const entry of entries) await file.put({ entry });

@@ -73,6 +73,8 @@ export async function copyCertificates(
     const issuers = [...run.from.items.values()].filter((item) => item.kind === ISSUERS && item.mount === mount);
     const [orphans, unstored]: [string[], Set<unknown>] = [[], new Set()];
     const hasIssuer = !run.plans && issuers.some((issuer) => copier.found(issuer) !== undefined);
+    const need = { operation: "update", path: `${mount}certs/import` } as const;
+    if (revoked.length + issued.length > 0) await failures.attempt(need.path, async () => run.rights?.require([need]));
     const copy = (serials: readonly string[], missing: (serial: string) => void): Promise<void> =>
       forEachAtOnce(run.plans ? [] : serials, async (serial) => {
         const path = `${mount}cert/${serial}`;

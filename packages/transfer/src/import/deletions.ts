@@ -146,8 +146,10 @@ export class Deleter {
 
   /** A deletion that has failed is tried again. */
   async run(test: (deletion: Deletion) => boolean, bar: ReturnType<Progress>): Promise<void> {
-    const { record, to } = this.#run;
-    for (const deletion of this.#deletions.filter((each) => test(each) && !this.deleted.has(each.path))) {
+    const { record, to, rights } = this.#run;
+    const due = this.#deletions.filter((each) => test(each) && !this.deleted.has(each.path));
+    await rights?.prepare(due.map(({ requestPath }) => ({ operation: "delete", path: requestPath })));
+    for (const deletion of due) {
       if (!this.failures.reasons.delete(deletion.path)) bar.add();
       await this.failures.attempt(deletion.path, () => this.#delete(deletion));
       for (const item of this.#removed.get(deletion) ?? []) {
@@ -162,6 +164,7 @@ export class Deleter {
     const { record, target } = this.#run;
     const { path, key, requestPath, item } = deletion;
     const namespaces = (this.#removed.get(deletion) ?? []).filter(({ kind }) => kind === NAMESPACES);
+    await this.#run.rights?.require([{ operation: "delete", path: requestPath }]);
     if (!this.#run.plans) {
       for (const namespace of namespaces.toReversed()) await this.#deleteNamespace(namespace.path);
       await item?.kind.allowDeletion?.(target, item);

@@ -43,7 +43,11 @@ export function importPlanReport(
   for (const { mount, revoked, issued, existing } of certificates) {
     counts.push({ what: `certificates in ${mount}`, new: revoked.length + issued.length, existing });
   }
-  const unread = new Map([...outcome.secrets.failed, ...outcome.certificates.failed]);
+  const unread = new Map([
+    ...outcome.secrets.failed,
+    ...outcome.certificates.failed,
+    ...outcome.deleter.failures.reasons,
+  ]);
   const report = planReport(withSettings({ ...secrets, unread }, run, copier), table, counts);
   const changed = arriving.map(({ path }) => path).filter((path) => copier.writes.get(path) === "changed");
   const { withheld, kept, effects, ...shared } = sharedSections(plan, outcome);
@@ -79,7 +83,7 @@ export function importPlanReport(
       ...shared.remarks,
     },
   };
-  return { body: { data }, table: text, preview: () => report.preview() + actions(), findings };
+  return { body: { data }, fails: report.fails, table: text, preview: () => report.preview() + actions(), findings };
 }
 
 /** Lists all that the import will delete or overwrite. Empty if that is nothing. */

@@ -1,5 +1,6 @@
 import type { Catalogue } from "@strongroom/catalogue";
 import type { PacedApi } from "../paced-api.ts";
+import type { Rights } from "../rights.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Administrators } from "./administrators.ts";
 import type { Gaps } from "./gaps.ts";
@@ -20,6 +21,8 @@ export interface ImportRun {
   readonly administrators: Administrators;
   /** Writes change only `to` and `record`, which are copies then. */
   readonly plans: boolean;
+  /** Present in a plan that checks the rights at the destination. */
+  readonly rights?: Rights | undefined;
   /** The objects come from an export. They replace nothing, and the destination keeps neither a record nor gaps. */
   readonly addsOnly: boolean;
   readonly replace: boolean;

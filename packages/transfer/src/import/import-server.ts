@@ -1,6 +1,7 @@
 import { copySecrets, type Progress } from "../copy-secrets.ts";
 import { Failures } from "../failures.ts";
 import { predictedRefusal } from "../refusals.ts";
+import { Rights } from "../rights.ts";
 import { CompleteImport } from "../rows/complete-move.ts";
 import { ServerSource } from "../server-source.ts";
 import { ServerTarget } from "../server-target.ts";
@@ -14,11 +15,13 @@ import { Gaps } from "./gaps.ts";
 import type { ImportRun } from "./import-run.ts";
 import { inventoryOf, mountItemPath } from "./inventory.ts";
 import { type Body, type Item, pick, put, type Stage } from "./kind.ts";
-import { makeRoom, reportUnguarded } from "./make-room.ts";
+import { makeRoom, needsOfRoom, reportUnguarded } from "./make-room.ts";
 import { ISSUERS } from "./mount-kinds.ts";
+import { needsOfWrite } from "./object-needs.ts";
 import type { ImportOutcome } from "./outcome.ts";
 import type { ImportPlan } from "./plan.ts";
 import { RecordedTarget } from "./recorded-target.ts";
+import { foreseeRefusals } from "./refused-secrets.ts";
 import { itemsInStage } from "./stages.ts";
 import { markUnfinished, storeGaps } from "./store-gaps.ts";
 import { ENFORCEMENTS, ENTITIES } from "./system-kinds.ts";
@@ -38,14 +41,15 @@ export async function move(
   return { ...outcome, access };
 }
 
-/** Returns the outcome of `move` if every write succeeds. Without `findsGaps`, it skips the snapshot's rows. */
+/** Returns the outcome of `move`. Without `findsGaps`, it skips the snapshot's rows, and assumes that the tokens have all rights. */
 export async function foresee(
   given: ImportPlan,
   { findsGaps }: { readonly findsGaps: boolean },
 ): Promise<ImportOutcome> {
-  const { to, record } = given.run;
+  const { to, record, target } = given.run;
+  const rights = findsGaps ? new Rights(target) : undefined;
   const drafts = { to: { ...to, items: new Map(to.items) }, record: record.draft(), gaps: new Gaps(), plans: true };
-  const plan = { ...given, run: { ...given.run, ...drafts }, complete: findsGaps ? given.complete : undefined };
+  const plan = { ...given, run: { ...given.run, ...drafts, rights }, complete: findsGaps ? given.complete : undefined };
   const outcome = await runStages(plan, () => ({ add: () => undefined, end: () => undefined }));
   await outcome.completeImport?.finish(plan.secrets, outcome.secrets);
   if (findsGaps) {
@@ -64,11 +68,14 @@ async function runStages(plan: ImportPlan, progress: Progress): Promise<ImportOu
   await (plans ? completeImport?.foresee() : completeImport?.open());
   await markUnfinished(plan);
   if (!plans) await makeRoom(run, plan.administrators);
+  await run.rights?.require(needsOfRoom(plan.administrators));
   reportUnguarded(run, plan.administrators);
   const total = run.from.items.size - itemsInStage(run, "last").length + deletions.filter(({ kept }) => !kept).length;
   const bar = progress("Copying settings", total);
   const copyStage = async (stage: Stage, copy = (item: Item): Promise<unknown> => copier.copy(item)): Promise<void> => {
     const items = itemsInStage(run, stage);
+    const fresh = items.filter((item) => item.selected && copier.found(item) === undefined);
+    await run.rights?.prepare(fresh.flatMap((item) => needsOfWrite(item, undefined)));
     for (const item of items) {
       if (stage !== "last") bar.add();
       await copy(item);
@@ -158,13 +165,17 @@ async function moveSecrets(plan: ImportPlan, copier: Copier, progress: Progress)
   const { run, originals, secrets, complete } = plan;
   const mounts = secrets.mounts.filter(({ mount }) => copier.results.get(mountItemPath(mount))?.state !== "failed");
   const recorded = originals instanceof ServerSource && !run.addsOnly ? new RecordedTarget(run, originals) : undefined;
-  const target = (run.plans ? recorded?.planned() : recorded) ?? new ServerTarget(run.target);
+  const target =
+    (run.plans ? recorded?.planned() : recorded) ??
+    new ServerTarget(run.target, { restores: await run.target.isStrongroom() });
   const unread = new Map(secrets.unread);
   const predicted = run.plans && (await run.target.isStrongroom()) ? mounts : [];
   for (const path of predicted.flatMap(({ mount, names }) => names.map((name) => mount.path + name))) {
     const refusal = predictedRefusal(path);
     if (refusal !== undefined) unread.set(path, refusal);
   }
+  const refused = run.rights ? await foreseeRefusals(plan, mounts, run.rights) : [];
+  for (const [path, reason] of refused) if (!unread.has(path)) unread.set(path, reason);
   const reads = !run.plans || complete || (run.snapshot && run.deletes);
   const outcome = await copySecrets(originals, target, { ...secrets, unread, mounts: reads ? mounts : [] }, progress);
   return { ...outcome, overwritten: [...(recorded?.overwritten ?? [])].sort() };

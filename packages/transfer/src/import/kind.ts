@@ -1,6 +1,7 @@
 /** How a kind of object is found, read and written. `declared-kinds.ts` makes one from the declaration of a route. */
 import type { RouteEntry } from "@strongroom/catalogue";
 import type { PacedApi } from "../paced-api.ts";
+import type { Need } from "../rights.ts";
 
 export type Body = Readonly<Record<string, unknown>>;
 
@@ -112,6 +113,8 @@ export interface Kind {
   ) => Promise<void> | void;
   /** Throws `RemoteError` if the destination could not take the object. It precedes the write, and a plan calls it too. */
   readonly trial?: (target: PacedApi, body: Body) => Promise<void>;
+  /** The requests of `write` that a plan checks. */
+  readonly needs?: (item: Item, found: Item | undefined) => readonly Need[];
   /** Writes what a single request to its path cannot. All settings are passed on. Returns the ID of a new object. */
   readonly write?: (write: Write) => Promise<string | undefined> | Promise<void>;
 }

@@ -2,9 +2,11 @@
  * Moves the destination's own administrators out of the source's way, so that the source's objects arrive whole and none of
  * them locks an administrator out (ADR 122). Each step is one write, after which tokens and passwords work as before.
  */
+
 import { LocalError } from "@strongroom/client/commands";
 import { DEFAULT_POLICY, type PathRule } from "@strongroom/policy";
 import type { PacedApi } from "../paced-api.ts";
+import type { Need } from "../rights.ts";
 import { AccessModel, policiesOf, policyPath } from "./access-model.ts";
 import { Administrators, type Ends } from "./administrators.ts";
 import { moveLogins, renameEntities, renameGroup, renamePolicy } from "./free-names.ts";
@@ -54,6 +56,11 @@ export function reportUnguarded({ gaps }: ImportRun, { unguarded }: Room): void 
 export async function makeRoom({ target }: ImportRun, { writes, refusal }: Room): Promise<void> {
   for (const { path, body } of writes) await (body ? put(target, path, body) : target.call({ method: "DELETE", path }));
   if (refusal !== undefined) throw new LocalError(refusal);
+}
+
+/** The requests of `makeRoom`. One may need what an earlier one creates. */
+export function needsOfRoom({ writes }: Room): readonly Need[] {
+  return writes.map(({ path, body }) => ({ operation: body ? "update" : "delete", path, ignoresGates: true }));
 }
 
 /**

@@ -210,6 +210,9 @@ export const ISSUERS: Kind = {
     revocation_signature_algorithm: /PSS|SHA(?:384|512)WithRSA/.test(String(algorithm)) ? algorithm : "",
   }),
   obstacle: (body) => (String(body["usage"]).includes("undefined") ? "It could not be read" : undefined),
+  needs: ({ mount }, found) => [
+    { operation: "update", path: found === undefined ? `${mount}issuers/import/cert` : `${mount}issuer/${found.id}` },
+  ],
   write: async ({ target, item, body, found, keptId }) => {
     const imported = found
       ? {}

@@ -6,8 +6,9 @@ import type { HiddenSecrets } from "./hidden-secrets.ts";
 import type { ImportRun } from "./import-run.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Item, pick, secretsOf } from "./kind.ts";
+import { needsOfWrite } from "./object-needs.ts";
 import type { Obstacles } from "./obstacles.ts";
-import type { Provenance } from "./provenance.ts";
+import { hasDefaults, type Provenance } from "./provenance.ts";
 import { differences } from "./settings.ts";
 import { ENTITY_ALIASES } from "./system-kinds.ts";
 import type { Wanted } from "./wanted-settings.ts";
@@ -50,6 +51,10 @@ export class ObjectWriter {
       );
     const refusal = this.#run.plans && (await predictedWriteRefusal(item, { ...body, ...secrets }));
     if (refusal && (await this.#run.target.isStrongroom())) return { state: "failed", reason: refusal };
+    const { rights } = this.#run;
+    // A new mount or namespace brings its defaults, which the run then finds equal.
+    const comesByItself = rights?.isExpected(item.path) && item.kind.stage !== "mount" && hasDefaults(item);
+    if (!comesByItself) await rights?.require(needsOfWrite(item, write.found));
     await item.kind.trial?.(this.#run.target, body);
     const stored = await this.#send(write, hidden);
     if (stored === undefined) return { state: "failed", reason: "the destination accepted it, but does not show it" };
@@ -71,6 +76,8 @@ export class ObjectWriter {
     const stored = plans
       ? { ...(found ?? item), body: { ...found?.body, ...body } }
       : await writeItem(this.#run, { item, body, found, isCopy }, { isFirst, secrets, hidden });
+    if (found === undefined && (kind.stage === "mount" || kind.stage === "namespace"))
+      this.#run.rights?.expect(mountPathOf(item));
     if (!this.writes.has(item.path)) this.writes.set(item.path, found === undefined ? "new" : "changed");
     if (secrets.includes("bindpass")) obstacles.holdMountOf(item, "Enter the directory's bindpass, and import again");
     if (isFirst && kind.connects && !hidden?.join)

@@ -61,6 +61,10 @@ const mounts = (what: string, path: string): Kind => ({
   lost: ({ config }) => otherSettings((config ?? {}) as Body, [...TUNING, ...INHERITABLE, "force_no_cache"]),
   isDefault: (body) =>
     ![...TUNING, ...INHERITABLE].some((name) => name !== "listing_visibility" && isSet(ownOfMount(body)[name])),
+  needs: ({ kind, path }, found) => {
+    const capabilities = kind === AUTH_MOUNTS ? ["update", "sudo"] : ["update"];
+    return [{ operation: "update", path: found === undefined ? path : `${path}/tune`, capabilities }];
+  },
   write: writeMount,
 });
 
@@ -113,6 +117,7 @@ export const NAMESPACES: Kind = {
   path: "namespaces/",
   stage: "namespace",
   body: (data) => pick(data, ["custom_metadata"]),
+  needs: ({ path }, found) => [{ operation: found === undefined ? "update" : "patch", path }],
   write: async ({ target, item, body, found }) => {
     const removed = Object.keys(found?.body["custom_metadata"] ?? {}).map((name) => [name, null]);
     const metadata = { ...Object.fromEntries(removed), ...(body["custom_metadata"] as Body | null) };

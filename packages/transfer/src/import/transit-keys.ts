@@ -53,6 +53,7 @@ export const TRANSIT_KEYS: Kind = {
     if (isOther && found.body["remote_versions"] === undefined)
       throw new RemoteError("the source has another key of this name now, and the one here is kept", 409);
   },
+  needs: ({ mount, name }) => [{ operation: "update", path: `${mount}restore/${name}` }],
   write: async (write) => {
     const { source, target, item, body, found } = write;
     const backup =
