@@ -59,7 +59,7 @@ const diverged: Drill = {
     await site.shell(0, "strongroom operator raft snapshot load -auto-snapshot-name=log -until=0s");
     await cluster.kill(0);
     rmSync(data, { recursive: true });
-    renameSync(image, data);
+    cpSync(image, data, { recursive: true });
     await site.start(0);
     (await onCall.paged("timeline_diverged")).says("-timeline=");
   },

@@ -318,7 +318,7 @@ describe("the servers", () => {
       ${UPGRADE} --set server.ha.replicas=1,server.restore.file=/var/backups/strongroom/one.snap
       kubectl -n secrets wait --for=jsonpath={.status.readyReplicas}=1 --timeout=5m statefulset/strongroom`);
     expect(await machine.shell("kubectl -n secrets logs strongroom-0")).toMatch(
-      /restored a backup as a new cluster.*held\W+true/,
+      /restored a backup as a new cluster.*holds its revocations and jobs/s,
     );
     await shop.expectDelivery();
   });
