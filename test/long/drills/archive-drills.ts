@@ -43,7 +43,7 @@ const behind: Drill = {
 const diverged: Drill = {
   name: "the disk of a single node is set back",
   kinds: ["timeline_diverged"],
-  // The condition lasts a day, so no other drill shares the site.
+  // The clock cannot go back afterwards, so no other drill shares the site.
   plan: { ...ONE_NODE },
   async run(site, onCall) {
     const { cluster } = site;
@@ -61,7 +61,11 @@ const diverged: Drill = {
     rmSync(data, { recursive: true });
     cpSync(image, data, { recursive: true });
     await site.start(0);
-    (await onCall.paged("timeline_diverged")).says("-timeline=");
+    const remedy = await onCall.paged("timeline_diverged");
+    remedy.says("-timeline=");
+    remedy.says("ends after a day");
+    (await site.restartWithClock(0)).setClockOffset(25 * 3_600_000);
+    await remedy.cleared();
   },
 };
 
@@ -116,7 +120,10 @@ const inNamespace: Drill = {
   // The node stays a pod, so no other drill shares the site.
   plan: { ...ONE_NODE },
   async run(site, onCall) {
-    const pod = { STRONGROOM_POD_NAMESPACE: "secrets" };
+    // A local cluster passes none of the product's variables on to its nodes.
+    const preload = join(site.directory, "pod.cjs");
+    writeFileSync(preload, 'process.env.STRONGROOM_POD_NAMESPACE = "secrets";');
+    const pod = { NODE_OPTIONS: `--require=${preload}` };
     await site.restartWith(0, pod);
     const folder = join(site.directory, "volume");
     await site.write(`${AUTO}/config/main`, { interval: "1h", storage_type: "local", path_prefix: folder });
