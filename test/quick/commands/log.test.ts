@@ -214,7 +214,7 @@ describe("a plan", () => {
     "kv share secret/shop/dev/ bob viewer",
     "kv unshare secret/shop/ pia",
     "kv protect secret/shop/dev/ bob",
-    "kv unprotect secret/shop/prod/",
+    "kv unprotect -emergency=why secret/shop/prod/",
   ])("fails if its token may not run %s", async (line) => {
     const { site, run } = await open();
     await run("kv patch secret/shop/dev/db URL=new");
