@@ -69,7 +69,10 @@ export class Rights {
     // Only protections hold a root token, and only its writes.
     const held = isRoot ? gated.filter(({ operation }) => operation !== "read") : gated;
     const groups = [...Map.groupBy(held, (need) => (isRoot && need.folder) || need).values()];
-    const calls = groups.map(([first]) => first as Need).map(({ folder: _, ...call }) => call);
+    const calls = groups.map(([first]) => {
+      const { folder: _, ...call } = first as Need;
+      return call;
+    });
     for (const [index, prospect] of (await prospectsOf(this.#api, calls)).entries())
       if (prospect.kind === "refused") for (const need of groups[index] ?? []) refuse(need, prospect.reason);
     return refusals;

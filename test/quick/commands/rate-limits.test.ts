@@ -16,11 +16,11 @@ it.each([
     const id = await site.loadSnapshot();
     if (left > 0) await site.run("kv delete -recursive -yes secret/rl/");
     await site.write("sys/quotas/rate-limit/q", { path, rate: 8, interval: "1s" });
-    const ticks = setInterval(() => void site.time.advance(1000), 1000);
+    const ticks = setInterval(() => site.time.advance(1000), 1000);
     onTestFinished(() => clearInterval(ticks));
     const { code, err } = await site.run(command.replace("ID", id));
     expect([code, err]).toEqual([0, expect.stringContaining("The server limits the rate of requests")]);
-    await site.time.advance(1000);
+    site.time.advance(1000);
     expect((await site.run("kv list secret/rl/")).out.match(/^\d+$/gm) ?? []).toHaveLength(left);
   },
 );

@@ -95,7 +95,7 @@ export async function planTrashMove(
 async function rowSizes({ context }: Move, deleted: DeletedRows, name: string): Promise<readonly number[]> {
   const { own, metadata, isVersioned } = secretOf(deleted, name);
   const along = BELONGINGS.flatMap(({ inTrash }) => (inTrash && deleted.holds(inTrash.path(name)) ? inTrash : []));
-  const contentBytes = along.reduce((sum, { path }) => sum + (deleted.get(path(name))?.length ?? 0), 0);
+  const contentBytes = along.reduce((sum, each) => sum + (deleted.get(each.path(name))?.length ?? 0), 0);
   const sizes = [...ENTRY_ROWS, encodeKeyMetadata(metadata).length + contentBytes];
   for (const number of keptVersions(metadata)) {
     // A version may have been destroyed since the deletion.
