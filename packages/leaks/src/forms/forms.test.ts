@@ -40,6 +40,8 @@ describe("a private key", () => {
   it.each([
     ["PGP", `${begin("PGP PRIVATE KEY BLOCK")}\nVersion: GnuPG v2\n\n${generated(64)}\n${generated(63)}\n`],
     ["PuTTY", `Private-Lines: 1\r\n${generated(48)}\r\n`],
+    ["age", `AGE-SECRET-KEY-1${generated(58).toUpperCase()}\n`],
+    ["age, post-quantum", `AGE-SECRET-KEY-PQ-1${generated(58).toUpperCase()}\n`],
     ["JWK", JSON.stringify(ec.privateKey.export({ format: "jwk" }))],
     ["DER", rsa.privateKey.export({ type: "pkcs8", format: "der" })],
     ["base64 without a header", base64(rsa.privateKey.export({ type: "pkcs8", format: "der" }))],

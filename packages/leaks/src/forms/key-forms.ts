@@ -38,7 +38,7 @@ export const KEY_FORMS: readonly Form[] = [
     },
   },
   { rule, keywords: ["BEGIN ", "BEGIN+"], find: pemKeys },
-  matching(rule, ["AGE-SECRET-KEY-1"], /AGE-SECRET-KEY-1[A-Z\d]{58}/g),
+  matching(rule, ["AGE-SECRET-KEY-"], /AGE-SECRET-KEY-(?:PQ-)?1[A-Z\d]{58}/g),
   matching(rule, ["Private-Lines: "], /Private-Lines: \d{1,3}[^A-Za-z]{0,40}[\s\\nr]{0,8}[A-Za-z\d+/]{40,64}/g),
   matching(rule, ["</D>"], /<D>[A-Za-z\d+/]{128,1400}/g),
   { rule, rank: RANK.vendor, keywords: ["kty"], reachesFar: true, find: jsonWebKeys },
