@@ -106,6 +106,19 @@ describe("an export to a file", () => {
     expect(await exported(`-recipient=${keys.recipient}`, file)).toMatchObject({ code: 1, err: has("exists already") });
   });
 
+  it("takes a post-quantum key, but not beside a classic one", async () => {
+    const hybrid = await newAgeKeys("post-quantum");
+    const [path, key] = [join(directory, "hybrid.age"), join(directory, "hybrid-key")];
+    const words = [`-recipient=${hybrid.recipient}`, "-only=plain/", path];
+    const mixed = await exported("-plan", `-recipient=${keys.recipient}`, ...words);
+    expect(mixed).toMatchObject({ code: 1, err: has("Give only post-quantum keys") });
+    expect(await exported(...words)).toMatchObject({ code: 0 });
+    writeFileSync(key, hybrid.identity);
+    const to = await destination();
+    expect(await to.run(["import", "-rate=0", `-identity=${key}`, path])).toMatchObject({ code: 0 });
+    expect(await to.read("plain/a/b")).toEqual({ key: "flat" });
+  });
+
   it("refuses a bad recipient without repeating it, bad passphrases, and a folder that does not exist", async () => {
     const other = ["-only=plain/", join(directory, "other.age")];
     const secret = await exported(`-recipient=${keys.identity}`, ...other);

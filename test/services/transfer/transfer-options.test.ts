@@ -78,7 +78,7 @@ describe("export and import", () => {
     const file = join(home, "keys.age");
     const flags = recipients.map((recipient) => `-recipient=${recipient}`).join(" ");
     expect(await command(`export -rate=0 -namespace=bank ${flags} ${file}`)).toMatchObject(SUCCESS);
-    expect(readFileSync(file, "latin1").match(/^-> X25519 /gm)).toHaveLength(2);
+    expect(readFileSync(file, "latin1").match(/^-> X25519 /gm)).toHaveLength(recipients.length + 1);
     for (const [i, { identity }] of keys.entries()) {
       writeFileSync(join(home, "key.txt"), `# created today\r\n${identity}\r\n`);
       const namespace = await newNamespace();

@@ -20,7 +20,7 @@ import { type Api, LocalError } from "@strongroom/client/commands";
 import { parseExactly } from "@strongroom/json/exact";
 import { createPrivateFile } from "@strongroom/os";
 import { requireCreatable } from "@strongroom/os/files";
-import { asError, copyBytes, utf8 } from "@strongroom/runtime";
+import { asError, utf8 } from "@strongroom/runtime";
 import type { Encrypter, Identity } from "age-encryption";
 import type { Exported } from "../import/plan.ts";
 import type { KvMount, LeftOut, ReadSecret, Secret, Source, Target } from "../items.ts";
@@ -38,8 +38,6 @@ export interface FileKeys {
   readonly recipients?: readonly string[];
   /** Secret keys (`AGE-SECRET-KEY-1…`) to decrypt with. */
   readonly identities?: readonly string[];
-  /** The file's own key, which only the process that wrote the file knows. */
-  readonly fileKey?: Uint8Array;
 }
 
 type Line =
@@ -140,8 +138,7 @@ export class ExportFileSource implements Source {
  * Finds the file's key once, because deriving it from a passphrase takes a second and the file is read several times.
  * Throws `LocalError`.
  */
-async function identityOf(path: string, { passphrase, identities = [], fileKey }: FileKeys): Promise<Identity> {
-  if (fileKey !== undefined) return { unwrapFileKey: () => fileKey };
+async function identityOf(path: string, { passphrase, identities = [] }: FileKeys): Promise<Identity> {
   const { Decrypter } = await import("age-encryption");
   const header = headerOf(path);
   if (header === undefined) throw new LocalError(`${path} is not a file of \`strongroom export\`.`);
@@ -233,19 +230,22 @@ export class ExportFileTarget implements Target {
         throw new LocalError(`Invalid -recipient (number ${i + 1}): give a public key of age, which begins with age1.`);
       }
     }
+    if (new Set(this.#keys.recipients?.map(isPostQuantum)).size > 1)
+      throw new LocalError(
+        "Give only post-quantum keys as -recipient, or none: any other key would undo their protection.",
+      );
     return encrypter;
   }
 
   async #open(): Promise<OpenFile> {
     const encrypter = await this.#encrypter();
-    if (this.#keys.recipients !== undefined) {
-      // Public keys cannot decrypt the file for the comparison. This recipient keeps the file's key, and adds no stanza.
-      encrypter.addRecipient({
-        wrapFileKey: (fileKey) => {
-          this.#keys = { fileKey: copyBytes(fileKey) };
-          return [];
-        },
-      });
+    const { recipients } = this.#keys;
+    if (recipients !== undefined) {
+      // Public keys cannot decrypt the file for the comparison. So it gets one more, whose secret key only this process has.
+      const age = await import("age-encryption");
+      const own = await (recipients.some(isPostQuantum) ? age.generateHybridIdentity() : age.generateX25519Identity());
+      encrypter.addRecipient(await age.identityToRecipient(own));
+      this.#keys = { identities: [own] };
     }
     const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
     const encrypted = (await encrypter.encrypt(readable)) as ReadableStream<Uint8Array>;
@@ -262,6 +262,10 @@ export class ExportFileTarget implements Target {
     await append(opened, FORMAT);
     return opened;
   }
+}
+
+function isPostQuantum(recipient: string): boolean {
+  return /^age1(?:tag)?pq1/.test(recipient);
 }
 
 interface OpenFile {

@@ -1,8 +1,10 @@
 /** Key pairs for the files of `export`. */
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateHybridIdentity, generateX25519Identity, identityToRecipient } from "age-encryption";
 
 /** `identity` is the secret key, and `recipient` the public one. */
-export async function newAgeKeys(): Promise<{ readonly identity: string; readonly recipient: string }> {
-  const identity = await generateIdentity();
+export async function newAgeKeys(
+  kind: "classic" | "post-quantum" = "classic",
+): Promise<{ readonly identity: string; readonly recipient: string }> {
+  const identity = await (kind === "classic" ? generateX25519Identity() : generateHybridIdentity());
   return { identity, recipient: await identityToRecipient(identity) };
 }
