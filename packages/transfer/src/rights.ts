@@ -31,9 +31,10 @@ export class Rights {
     };
   }
 
-  /** Notes a mount or a namespace that the run would create. */
+  /** Notes a mount or a namespace that the run would create. Earlier answers about paths inside it no longer hold. */
   expect(prefix: string): void {
     this.#planned.push(prefix);
+    for (const key of this.#known.keys()) if (key.startsWith(prefix, key.indexOf(" ") + 1)) this.#known.delete(key);
   }
 
   isExpected(path: string): boolean {
@@ -63,7 +64,7 @@ export class Rights {
       hasGates && !need.ignoresGates && !this.isExpected(need.path) ? "gated" : "plain",
     );
     const refuse = (need: Need, reason: string) =>
-      refusals.set(need, `${reason}, at ${new URL(this.#server.address).host}`);
+      refusals.set(need, `${reason.replace(/\.$/, "")}, at ${new URL(this.#server.address).host}`);
     for (const [index, reason] of (isRoot ? [] : await denialsOf(this.#api, plain)).entries())
       if (reason !== undefined) refuse(plain[index] as Need, reason);
     // Only protections hold a root token, and only its writes.

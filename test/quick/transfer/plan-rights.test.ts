@@ -93,4 +93,12 @@ describe("the plan of a transfer", () => {
     const expected = { code: failing.length === 0 ? 0 : 2, failing };
     expect([await outcome("will_fail", "-plan"), await outcome("failed")]).toEqual([expected, expected]);
   });
+
+  it("passes for a namespace inside one that the run would create", async () => {
+    const [from, to] = [await MemoryServer.start(), await MemoryServer.start()];
+    for (const server of [from, to]) onTestFinished(server.close);
+    await from.fill({ "sys/namespaces/a": {}, "a/sys/namespaces/b": {}, "a/b/sys/mounts/e": { type: "kv" } });
+    const report = await to.report(["import", "-plan"], { other: from });
+    expect([report["code"], report["will_fail"]]).toEqual([0, {}]);
+  });
 });
