@@ -22,14 +22,16 @@ import { TransferButton } from "./transfer-dialog.tsx";
 import { Tree } from "./tree.tsx";
 
 export function Folder({ entry }: { readonly entry: Entry }): ReactNode {
-  const { mayBelow, pathsBelow } = useRules();
-  const data = apiPath(entry, "data");
+  const { may, mayBelow, pathsBelow } = useRules();
+  const [data, metadata] = [apiPath(entry, "data"), apiPath(entry, "metadata")];
+  // The server refuses the log of a folder that the token only passes through.
+  const hasHistory = may(metadata, "list", "read") && mayBelow(metadata, "read");
   const actions = (
     <div className="row">
       {!isCubbyhole(entry.mount) && mayBelow(data, "read") && (
         <LinkButton href={`${hrefOf(entry.path)}?view=compare`} icon={Columns3} text="Compare" />
       )}
-      {!isCubbyhole(entry.mount) && mayBelow(apiPath(entry, "metadata"), "read") && (
+      {!isCubbyhole(entry.mount) && hasHistory && (
         <LinkButton href={`${hrefOf(entry.path)}?view=history`} icon={History} text="History" />
       )}
       <ShareButton entry={entry} />
