@@ -1,5 +1,9 @@
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { commandAt } from "../three-nodes.ts";
 import { browsers, button, confirm, inspect, link, logIn, logInAs, PHONE, pressByKeyboard, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 import { followLinks } from "./follow-links.ts";
@@ -94,6 +98,10 @@ describe("the start page", () => {
   });
 
   it("leads an administrator to the cluster, where tokens have names", async () => {
+    // A cluster with secrets and no recent backup has a condition.
+    const folder = mkdtempDisposableSync(join(tmpdir(), "strongroom-start-"));
+    onTestFinished(() => folder.remove());
+    await commandAt(nodes.cluster, 0, `operator raft snapshot save ${join(folder.path, "saved.snap")}`);
     const page = await newPage();
     await logIn(page, url(""), nodes.cluster.rootToken);
     await row(page, "The cluster is healthy").waitFor();
