@@ -206,7 +206,7 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
       /\[warning\] +Backups are getting too old: the last scheduled one has failed. \(tight: .*local_max_space/,
     );
     expect(out).not.toMatch(/has failed.*daily/);
-    expect(out).toMatch(/\[warning\] +Backups would not survive a machine.*daily/);
+    expect(out).toMatch(/\[warning\] +Backups would be lost with the data.*daily/);
     await remove("tight");
     await expect.poll(() => metric(follower, 'strongroom_backup_age_seconds{schedule="tight"}'), WAIT).toBeNaN();
   });
@@ -320,13 +320,15 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     };
     fault = ({ url }) => (url?.includes("partNumber=2") ? held.promise : undefined);
     await configure("s3", { interval: 1 });
-    await expect.poll(() => seen.at(-1)?.url, WAIT).toContain("partNumber=2");
-    const requests = seen.length;
+    // The members go on reading the earlier backups.
+    const writes = () => seen.filter(({ method }) => method === "PUT" || method === "POST");
+    await expect.poll(() => writes().at(-1)?.url, WAIT).toContain("partNumber=2");
+    const requests = writes().length;
     // Another schedule goes on meanwhile, for several intervals of the first.
     await configure("beside", local("beside"));
     await nextBackups("beside", 2);
     await remove("beside");
-    expect(seen).toHaveLength(requests);
+    expect(writes()).toHaveLength(requests);
     expect(await openUploads()).toHaveLength(1);
     const leader = await cluster.leader();
     follower = (leader + 1) % 3;
@@ -401,6 +403,8 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
         token: cluster.rootToken,
       } as const;
       await expect.poll(async () => (await copy.request(0, load)).json?.data?.["url"], WAIT).toContain(".snap");
+      const release = { method: "DELETE", path: "sys/storage/raft/hold", query: { force: "true" } } as const;
+      expect((await copy.request(0, { ...release, token: cluster.rootToken })).status).toBeLessThan(300);
       const body = JSON.stringify({ interval: 1 });
       const change = () =>
         copy.request(0, { method: "PUT", path: `${AUTO}/config/shared`, body, token: cluster.rootToken });
