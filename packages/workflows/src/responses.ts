@@ -220,7 +220,7 @@ export interface OffboardingReport {
   /** The number of secrets besides the listed ones that the client could read. */
   readonly readable: { readonly count: number; readonly complete: boolean };
   readonly not_searched: readonly string[];
-  /** In a plan: a gate would hold the offboarding. */
+  /** True in the response to a plan if a gate would hold the offboarding. */
   readonly needs_approval?: boolean;
   readonly needs_self?: boolean;
   /** The secret IDs that are neither destroyed nor adopted: those that the client has made, and those without an owner. */

@@ -38,7 +38,7 @@ export async function storeMoveData(writer: Writer): Promise<void> {
   );
 }
 
-/** Opens a move into a namespace that has the policy `app` and its secret. The cluster stands in for the old server. */
+/** Opens a move into a namespace that has the policy `app` and its secret. The cluster is also the source. */
 export async function storeMovedToken(writer: Writer, namespace = ""): Promise<void> {
   await writer.call("sys/move", { source: "old/", addresses: [writer.cluster.local.nodes[0]?.apiAddress], namespace });
   const times = { issue_time: Date.now(), expire_time: Date.now() + 3_600_000, ttl: 3600, renewable: true };

@@ -224,7 +224,7 @@ function requestsOf({ services, tx, nowMs, bearer }: Requester<RequestServices>)
   return new HeldRequests(services, { transaction: tx, nowMs }, home);
 }
 
-/** Approvers must be able to see who asks, and all that decides what the call does. */
+/** Throws unless the client has an entity and the whole request can be stored, because approvers must see both. */
 function requireHoldable({
   bearer,
   request,
