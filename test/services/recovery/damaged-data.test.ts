@@ -187,8 +187,10 @@ it("a node that meets the damage while its workers start waits for a member", as
   const [table, before] = [tableOf(damaged), `${directoryOf(damaged)}-table`];
   cpSync(table, before, { recursive: true });
   await start(damaged);
+  // A deletion into the trash would leave the values' rows untouched.
+  const destroy = { method: "PUT", body: JSON.stringify({ versions: [1] }) } as const;
   for (let n = 0; n < 50; n++)
-    expect((await cluster.request(damaged, { method: "DELETE", path: `secret/metadata/large/${n}` })).status).toBe(204);
+    expect((await cluster.request(damaged, { ...destroy, path: `secret/destroy/large/${n}` })).status).toBe(204);
   await put(damaged, "after", "the deletions");
   await Promise.all([0, 1, 2].map((index) => cluster.kill(index)));
   // As after a power cut, the node applies the deletions again. One of them reads the damaged row.
