@@ -374,15 +374,19 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     const rabbit = held.settings["rabbitmq/config/connection"];
     await there("POST", "rabbitmq/config/connection", { ...rabbit, password: "there" });
     await here("POST", "rabbitmq/config/connection", { ...rabbit, password: "here" });
-    // The source tries again after ten seconds, and then changes its log.
     await expect(there("POST", "database/rotate-role/stuck")).rejects.toThrow("later");
     const [file, bytes] = [join(home, "last.snap"), await source.snapshot()];
     writeFileSync(file, bytes);
     pending = await loggedPassword(bytes, "new_password");
     expect(pending !== "").toBe(isVault);
+    // The source tries again after ten seconds, and then changes its log. An import that began now would race with that.
+    await expect.poll(() => postgres.query("SELECT last_value > 1 FROM attempts"), { timeout: 60_000 }).toEqual([true]);
 
     second = await imported("-delete", "-yes", `-snapshot=${file}`);
-    expect([second.code, gapsOf(second)], JSON.stringify(second.left)).toEqual([0, []]);
+    expect([second.code, gapsOf(second)], JSON.stringify(second.left)).toEqual([2, []]);
+    expect(second.gaps).toEqual({
+      snapshot: expect.stringMatching(/since the snapshot: \d in (team\/)?database\/\. /),
+    });
     expect(countsOf(second, "transit/", "keys")).toEqual([9, 0, 0]);
     expect(await here("GET", "transit/keys/mac")).toMatchObject({ latest_version: 3 });
     await expect(here("POST", "transit/decrypt/chacha", { ciphertext })).rejects.toThrow("400");
@@ -419,6 +423,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     await postgres.query("CREATE TABLE later ()");
     if (isVault) await here("POST", "ldap/static-role/batch", { pending_password: "begun-at-the-source" });
     const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root" };
+    expect(await run(["bridge", "dismiss", "snapshot"], { environment })).toMatchObject({ code: 0 });
     const { code, out, err } = await run(["cut-over"], { environment });
     expect(code, out + err).toBe(0);
     const { password: current = "" } = await here("GET", "database/static-creds/batch");

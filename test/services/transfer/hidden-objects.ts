@@ -201,7 +201,10 @@ export async function acmeRequest(
   });
 }
 
-/** The connection `stuck` has failed to rotate. The role `stuck` will fail to, until the table `later` exists. */
+/**
+ * The connection `stuck` has failed to rotate. The role `stuck` will fail to, until the table `later` exists. The sequence
+ * `attempts` counts its rotations.
+ */
 async function fillDatabase(ask: Ask, postgres: Postgres): Promise<void> {
   const { url } = postgres;
   for (const name of ["shop_admin", "stuck_admin", "inline_admin", "batch", "stuck"]) {
@@ -229,7 +232,12 @@ async function fillDatabase(ask: Ask, postgres: Postgres): Promise<void> {
   await post("rotate-root/stuck").catch(() => undefined);
   const role = (username: string): Body => ({ db_name: "shop", username, rotation_period: "1h" });
   for (const name of ["batch", "stuck"]) await post(`static-roles/${name}`, role(name));
-  const statements = ["SELECT FROM later", `ALTER ROLE "{{name}}" PASSWORD '{{password}}'`];
+  await postgres.query("CREATE SEQUENCE attempts");
+  const statements = [
+    "SELECT nextval('attempts')",
+    "SELECT FROM later",
+    `ALTER ROLE "{{name}}" PASSWORD '{{password}}'`,
+  ];
   await post("static-roles/stuck", { ...role("stuck"), rotation_statements: statements });
 }
 
