@@ -19,5 +19,6 @@ it("finds the accounts that macOS keeps in its directory service", () => {
     const { accountId } = await import(${JSON.stringify(import.meta.resolve("./accounts.ts"))});
     console.log(accountId("passwd", "root"), accountId("passwd", "a-person"), accountId("group", "a-team"), accountId("group", "a-person"));`;
   const options = { input, env: { PATH: folder.path }, encoding: "utf8" } as const;
-  expect(execFileSync(process.execPath, ["--input-type=module"], options)).toBe("0 501 502 undefined\n");
+  const flags = ["--conditions=source", "--input-type=module"];
+  expect(execFileSync(process.execPath, flags, options)).toBe("0 501 502 undefined\n");
 });
