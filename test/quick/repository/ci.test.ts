@@ -26,9 +26,13 @@ describe(".ci/run", () => {
     expect(run(["quik"])).toMatchObject({ status: 2, calls: [] });
   });
 
+  it("runs the quick tests before anything is compiled", () => {
+    expect(run([]).calls.slice(0, 3)).toEqual(["ci", "run test:quick", "run check"]);
+  });
+
   it("goes on after failures, also in the background, and lists each with its command", () => {
     const { status, calls, stdout, failures } = run([], '"run check" | "run demo"');
-    expect([status, ...calls.slice(-2)]).toEqual([1, "run test:quick", "run test:services"]);
+    expect([status, calls.at(-1)]).toEqual([1, "run test:services"]);
     expect(stdout).toContain("== the last lines of env TEST_BUNDLE=1 npm run demo\nrepeat: one test\n\n== times");
     expect(failures).toBe(`.ci/run static
   npm run check    # exit code 3
