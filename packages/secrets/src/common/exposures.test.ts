@@ -59,6 +59,27 @@ it.each(["its job", "a repeated offboarding"])(
   },
 );
 
+describe("a secret with more values than a comparison holds", () => {
+  it.each([
+    { read: [1], marked: [1] },
+    { read: [1, 5], marked: [5] },
+    { read: [1, 2, 3, 4, 5, 6], marked: [5, 6] },
+  ])("marks the newest of the versions $read that were read", async ({ read, marked }) => {
+    const mount = new KvMount("2");
+    const versions = [1, 2, 3, 4, 5, 6];
+    for (const version of versions) {
+      const data = Object.fromEntries(Array.from({ length: 10_000 }, (_, n) => [`k${n}`, `${version}-${n}`]));
+      await mount.ask("POST data/wide", { data });
+    }
+    const { storage } = mount;
+    const { exposures } = kvFactory.create({ type: "kv", options: new Map([["version", "2"]]) });
+    const reads = read.map((version) => ({ timeMs: Number.MAX_SAFE_INTEGER - version, version, isWebhook: false }));
+    await exposures?.markDue({ ...testContext(), storage }, "data/wide", reads);
+    for (const n of [0, 9_999])
+      expect(versions.filter((version) => isMarked(storage, "wide", digestOf(`${version}-${n}`)))).toEqual(marked);
+  });
+});
+
 describe("the password of a static role", () => {
   it("is known until the next rotation, even one that the log time puts before the read", async () => {
     const { assess, markDue, rotate } = databaseRole({});

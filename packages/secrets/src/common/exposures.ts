@@ -26,6 +26,8 @@ const READS_KEPT = 256;
 const REPLACED_KEPT = 1024;
 /** The marks of values that are not current. The newest stay. */
 const FORMER_KEPT = 10_000;
+/** The restorable values that a comparison holds at once. All versions of one secret may have millions. */
+const FORMER_BATCH = 30_000;
 const ROWS_PER_PAGE = 128;
 
 export interface SecretValue {
@@ -62,7 +64,7 @@ export interface ExposedKind {
   formerName?(path: string, mount: MountInfo): string | undefined;
   /** Returns the values in parts, between which the caller pauses. A part may be empty. */
   current(secret: Secret): Iterable<readonly SecretValue[]>;
-  /** Works like `current`, for all values that an undelete or a rollback can bring back, the oldest first. */
+  /** Works like `current`, for all values that an undelete or a rollback can bring back, the newest first. */
   restorable?(secret: Secret): Iterable<readonly SecretValue[]>;
   /** Works like the hook, but takes a folder of names. Absent unless the rows name the clients that have written them. */
   readonly authors?: ExposureHooks["authors"];
@@ -300,7 +302,7 @@ interface Comparison {
   readonly marked: ReadonlySet<string>;
   /** The current values that the reads have returned, or may have. */
   readonly known: readonly (SecretValue & Pick<Seen, "isCertain">)[];
-  /** The digests of the same among the values that are only restorable, the oldest first. */
+  /** The digests of the same among the values that are only restorable, the oldest first. Those beyond `FORMER_KEPT` may be missing. */
   readonly knownFormer: readonly string[];
 }
 
@@ -312,38 +314,46 @@ async function compared(
   const { pacer } = secret.storage;
   const row = EXPOSED.read(secret.storage, secret.name);
   const current = await collected(pacer, kind.current(secret));
-  const keptValues = [...(await collected(pacer, (reads.length > 0 && kind.restorable?.(secret)) || [])), ...current];
-  const isStored = isAmong(row?.digests ?? []);
-  const certainty = await certaintyOf(kind, { ...secret, keptValues }, reads, row);
-  const known = await flatMapPaced(pacer, current, (value) => {
-    const isCertain = certainty.get(value.digest);
-    return isCertain === undefined ? [] : { key: value.key, digest: value.digest, isCertain };
-  });
-  const marked = new Set(current.filter(isStored).map(({ digest }) => digest));
-  for (const { digest } of current) certainty.delete(digest);
-  const knownFormer = [...certainty].flatMap(([digest, isCertain]) => (isCertain === undefined ? [] : digest));
-  return { row, current, marked, known, knownFormer };
+  const marked = new Set(current.filter(isAmong(row?.digests ?? [])).map(({ digest }) => digest));
+  const restorable = (reads.length > 0 && kind.restorable?.(secret)) || [];
+  const former = new Set<string>();
+  let known: Comparison["known"] | undefined;
+  for await (const batch of inBatches(pacer, restorable)) {
+    const candidates = [...batch.values, ...current];
+    const keptValues = batch.hasAll ? candidates : undefined;
+    const certainty = await certaintyOf(kind, { ...secret, keptValues }, { candidates, reads, row });
+    known ??= await flatMapPaced(pacer, current, (value) => {
+      const isCertain = certainty.get(value.digest);
+      return isCertain === undefined ? [] : { key: value.key, digest: value.digest, isCertain };
+    });
+    for (const { digest } of current) certainty.delete(digest);
+    for (const [digest, isCertain] of certainty) if (isCertain !== undefined) former.add(digest);
+    if (former.size >= FORMER_KEPT) break;
+  }
+  return { row, current, marked, known: known ?? [], knownFormer: [...former].reverse() };
 }
 
-/** Has an entry for each kept value, which is undefined unless a read has returned it, or may have. */
+interface Question {
+  readonly candidates: readonly SecretValue[];
+  readonly reads: readonly PastRead[];
+  readonly row: ExposedRow | undefined;
+}
+
+/** Has an entry for each candidate, which is undefined unless a read has returned it, or may have. */
 async function certaintyOf(
   kind: ExposedKind,
-  secret: Secret & { readonly storage: LogicalStorage; readonly keptValues: readonly SecretValue[] },
-  reads: readonly PastRead[],
-  row: ExposedRow | undefined,
+  secret: Secret & { readonly storage: LogicalStorage },
+  { candidates, reads, row }: Question,
 ): Promise<Map<string, boolean | undefined>> {
-  const {
-    keptValues,
-    storage: { pacer },
-  } = secret;
+  const { pacer } = secret.storage;
   const isStored = isAmong(row?.digests ?? []);
   const stored = new Set<string>();
   const certainty = new Map<string, boolean | undefined>();
-  for (const value of keptValues) {
+  for (const value of candidates) {
     certainty.set(value.digest, undefined);
     if (isStored(value)) stored.add(value.digest);
   }
-  for (const read of keptValues.length === 0 ? [] : reads) {
+  for (const read of candidates.length === 0 ? [] : reads) {
     await pacer.step();
     for (const { values, isCertain } of kind.seen(secret, read)) {
       // Only a version identifies the values of a read. For any other, the row knows better than today's timestamps.
@@ -366,6 +376,20 @@ async function collected(pacer: LogicalStorage["pacer"], parts: Iterable<readonl
     await pacer.step(part.length);
   }
   return values;
+}
+
+/** Yields at least one batch. `hasAll` is true if that is the only one. */
+async function* inBatches(pacer: LogicalStorage["pacer"], parts: Iterable<readonly SecretValue[]>) {
+  let batch = { values: [] as SecretValue[], hasAll: true };
+  for (const part of parts) {
+    if (batch.values.length >= FORMER_BATCH) {
+      yield { values: batch.values, hasAll: false };
+      batch = { values: [], hasAll: false };
+    }
+    batch.values.push(...part);
+    await pacer.step(part.length);
+  }
+  yield batch;
 }
 
 function isAmong(digests: readonly string[]): (value: SecretValue) => boolean {

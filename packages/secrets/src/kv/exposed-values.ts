@@ -92,7 +92,7 @@ function* current(secret: Secret): Generator<readonly SecretValue[]> {
 }
 
 function* restorable(secret: Stored): Generator<readonly SecretValue[]> {
-  for (const version of historyOf(secret).versions) yield* valuesOf(secret, version);
+  for (const version of historyOf(secret).versions.toReversed()) yield* valuesOf(secret, version);
 }
 
 /** Yields the values of all versions, or those of some keys. */
