@@ -70,7 +70,9 @@ export const ENABLE_ENTITY: StepKind = defineStep("enable entity", {
   args: { user: PERSON },
   applies: (world, { user }) => homeIsOpen(world) && world.state.entities.get(user)?.isDisabled === true,
   async run(world, { user }) {
-    (await changeEntity(world, user, { body: { disabled: false } })).isDisabled = false;
+    const entity = await changeEntity(world, user, { body: { disabled: false } });
+    entity.isDisabled = false;
+    delete entity.wasOffboarded;
     noteLeavers(world);
   },
 });
