@@ -3,6 +3,7 @@
 import fc from "fast-check";
 import { markersIn } from "../markers.ts";
 import { isGated, may, mayBeGated } from "../rules/access.ts";
+import { isProtected } from "../rules/shares.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 import { administer } from "./administration.ts";
@@ -40,9 +41,9 @@ export const READ_STEPS: readonly StepKind[] = [
       const body = { writes: Object.fromEntries(writes) };
       const { result, text } = await world.ask("update", `${world.home}sys/batch-write`, { token: writer.id, body });
       const [paths, isWritten] = [[...values.keys()], result !== undefined];
-      const isPermitted = paths.every(
-        (path) => may(state, writer, "update", path) && !isGated(state, writer, "update", path),
-      );
+      const isHeld = (path: string): boolean =>
+        isGated(state, writer, "update", path) || isProtected(state, "update", path.slice(world.home.length));
+      const isPermitted = paths.every((path) => may(state, writer, "update", path) && !isHeld(path));
       const isInDoubt = paths.some((path) => mayBeGated(state, writer, "update", path));
       if (isWritten ? !isPermitted : isPermitted && !isInDoubt)
         throw new Violation(`the model disagrees with a batch: ${text}`);
