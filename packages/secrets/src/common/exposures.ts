@@ -380,16 +380,19 @@ async function collected(pacer: LogicalStorage["pacer"], parts: Iterable<readonl
 
 /** Yields at least one batch. `hasAll` is true if that is the only one. */
 async function* inBatches(pacer: LogicalStorage["pacer"], parts: Iterable<readonly SecretValue[]>) {
-  let batch = { values: [] as SecretValue[], hasAll: true };
+  // Most values are the same in all versions, and count once.
+  const distinct = new Map<string, SecretValue>();
+  let hasAll = true;
   for (const part of parts) {
-    if (batch.values.length >= FORMER_BATCH) {
-      yield { values: batch.values, hasAll: false };
-      batch = { values: [], hasAll: false };
+    if (distinct.size >= FORMER_BATCH) {
+      hasAll = false;
+      yield { values: [...distinct.values()], hasAll };
+      distinct.clear();
     }
-    batch.values.push(...part);
+    for (const value of part) distinct.set(`${value.digest} ${value.within ?? ""} ${value.key}`, value);
     await pacer.step(part.length);
   }
-  yield batch;
+  yield { values: [...distinct.values()], hasAll };
 }
 
 function isAmong(digests: readonly string[]): (value: SecretValue) => boolean {
