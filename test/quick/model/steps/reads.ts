@@ -6,13 +6,22 @@ import { isGated, may, mayBeGated } from "../rules/access.ts";
 import { isProtected } from "../rules/shares.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
-import { administer } from "./administration.ts";
+import { administer, attempt } from "./administration.ts";
+import { Followers } from "./references.ts";
 import { CLIENT, defineStep, KEY, KEYS, placeIsOpen, SLOT, type StepKind } from "./step.ts";
 import { tokenIn } from "./tokens.ts";
 
 export async function writeSecret(world: World, key: string): Promise<void> {
   const body = { data: { value: world.newValue(world.secret(key)) } };
-  await administer(world, "secret", { names: { path: key }, body });
+  const change = { names: { path: key }, body };
+  if (!isKept(world, key)) return void (await administer(world, "secret", change));
+  // The officer's gate may cover reads, and only a reader can write a key that the server keeps in step with another value.
+  if ((await attempt(world, "secret", change)).result === undefined)
+    await world.operate("update", world.secret(key), body);
+}
+
+function isKept(world: World, key: string): boolean {
+  return world.state.standing.has(world.secret(key, "rotation")) || world.part(Followers).follow(world.secret(key));
 }
 
 export async function writePlain(world: World): Promise<void> {

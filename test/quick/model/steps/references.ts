@@ -39,6 +39,11 @@ export class Followers {
     return follows ? [source, ...this.chainOf(source)] : [];
   }
 
+  /** True if one of the followers follows the secret at `path` now. */
+  follow(path: string): boolean {
+    return NAMES.some((name) => this.chainOf(this.path(name)).includes(path));
+  }
+
   /** Returns the values that have arrived since the last call. */
   async arrivals(name: Name, source: string): Promise<readonly string[]> {
     const { state, cluster } = this.#world;
