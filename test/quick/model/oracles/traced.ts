@@ -8,18 +8,25 @@ import { nameOf, type World } from "../world.ts";
 /** Throws `Violation` unless a search for the reads of a secret lists each service token that has got one of its values. */
 export async function judgeSearch(world: World, path: string): Promise<void> {
   const { state, cluster, tally } = world;
-  const query = new Map(Object.entries({ path: [path], operations: ["read"], limit: ["10000"] }));
-  const { result, data, text } = await world.ask("read", "sys/audit-search", { query });
-  if (result === undefined || data["complete"] !== true) throw new Violation(`the search is incomplete: ${text}`);
-  const found = new Set((data["requests"] as readonly { readonly token: string }[]).map(({ token }) => token));
+  const readers = await readersOf(world, path);
   for (const { token, marker, path: read, isDelivered } of state.known) {
     if (isDelivered || token.type === "batch" || !state.values.get(path)?.includes(marker)) continue;
     // The search lists who made a copy. A watcher that then gets the copy has read another secret.
     if (read !== path && read.startsWith(world.secret("out"))) continue;
+    // A follower has moved on with its source, which is searched by its present name.
+    const movedTo = read === path ? undefined : state.movedTo.get(marker);
+    const found = movedTo === undefined ? readers : await readersOf(world, movedTo);
     if (!found.has(tokenIdOf(cluster.hash(token.accessor)) ?? ""))
       throw new Violation(`${nameOf(token)} has got a value of ${path} at ${read}, but the search omits it`);
     if (read !== path) tally.reached("a reader of a follower is found from the source");
   }
+}
+
+async function readersOf(world: World, path: string): Promise<ReadonlySet<string>> {
+  const query = new Map(Object.entries({ path: [path], operations: ["read"], limit: ["10000"] }));
+  const { result, data, text } = await world.ask("read", "sys/audit-search", { query });
+  if (result === undefined || data["complete"] !== true) throw new Violation(`the search is incomplete: ${text}`);
+  return new Set((data["requests"] as readonly { readonly token: string }[]).map(({ token }) => token));
 }
 
 /** Returns how the leaver has got the current value of a secret. Throws `Violation` if that secret is not due. */

@@ -234,6 +234,8 @@ export class State {
   readonly standing = new Map<string, Standing>();
   /** The markers that each path has ever held, oldest first. */
   readonly values = new Map<string, string[]>();
+  /** The path to which the secret of a marker has moved. */
+  readonly movedTo = new Map<string, string>();
   /** The token that wrote each marker of a cubbyhole. */
   readonly cubbyholes = new Map<string, Token>();
 

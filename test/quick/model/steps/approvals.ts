@@ -28,6 +28,12 @@ class Requests {
   readonly approvers = new Map<unknown, readonly Token[]>();
 }
 
+/** The move of a secret ends the request for it. */
+export function endRequestFor(world: World, path: string): void {
+  const { latest } = world.part(Requests);
+  if (latest?.path === path) latest.hasEnded = true;
+}
+
 export function nameApprovers(world: World, users: readonly string[]): Promise<void> {
   return writeGroup(world, APPROVERS, { policies: [], users });
 }

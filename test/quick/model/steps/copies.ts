@@ -4,7 +4,9 @@ import fc from "fast-check";
 import type { Access } from "../ways.ts";
 import type { World } from "../world.ts";
 import { administer } from "./administration.ts";
+import { endRequestFor } from "./approvals.ts";
 import { writeSecret } from "./reads.ts";
+import { Followers } from "./references.ts";
 import { CLIENT, defineStep, KEY, KEYS, placeIsOpen, type StepKind } from "./step.ts";
 import { tokenIn } from "./tokens.ts";
 
@@ -28,7 +30,7 @@ export const COPY_STEPS: readonly StepKind[] = [
       const recipient = tokenIn(world, client);
       await world.ask("update", world.secret(key, way), { token: recipient.id, body: { destination: "secret/out" } });
       const hasArrived = await collect(world, { way, recipient, path: world.secret(key) }, "out");
-      if (hasArrived && way === "move") await replaceMoved(world, key);
+      if (hasArrived && way === "move") await replaceMoved(world, key, "out");
     },
   }),
   defineStep("transfer folder", {
@@ -40,15 +42,21 @@ export const COPY_STEPS: readonly StepKind[] = [
       await world.ask("update", world.secret("app", way), { token: recipient.id, body });
       for (const key of KEYS.filter((each) => each.startsWith(foundIn))) {
         const access = { way, recipient, path: world.secret(key), foundIn };
-        const hasArrived = await collect(world, access, key.replace(foundIn, "out/"));
-        if (hasArrived && way === "move") await replaceMoved(world, key);
+        const destination = key.replace(foundIn, "out/");
+        const hasArrived = await collect(world, access, destination);
+        if (hasArrived && way === "move") await replaceMoved(world, key, destination);
       }
     },
   }),
 ];
 
-/** A secret's rotation ends when it is moved. The secret is written again for the steps that follow. */
-async function replaceMoved(world: World, key: string): Promise<void> {
-  world.state.standing.delete(world.secret(key, "rotation"));
+/** A moved secret takes its rotation and its followers along. The steps that follow get a new secret at its old name. */
+async function replaceMoved(world: World, key: string, destination: string): Promise<void> {
+  const [{ state }, { sources }] = [world, world.part(Followers)];
+  const [from, to] = [world.secret(key), world.secret(destination)];
+  for (const marker of state.values.get(from) ?? []) state.movedTo.getOrInsert(marker, to);
+  for (const [follower, source] of sources) if (source === from) sources.set(follower, to);
+  endRequestFor(world, from);
+  state.standing.delete(world.secret(key, "rotation"));
   await writeSecret(world, key);
 }
