@@ -25,7 +25,10 @@ export async function judgeSearch(world: World, path: string): Promise<void> {
 async function readersOf(world: World, path: string): Promise<ReadonlySet<string>> {
   const query = new Map(Object.entries({ path: [path], operations: ["read"], limit: ["10000"] }));
   const { result, data, text } = await world.ask("read", "sys/audit-search", { query });
-  if (result === undefined || data["complete"] !== true) throw new Violation(`the search is incomplete: ${text}`);
+  // Steps take 10 ms, so their refusals can be a flood, which is only counted. A refused request has got no value.
+  const gaps = data["gaps"] as readonly { readonly kind: string }[];
+  if (result === undefined || gaps.some(({ kind }) => kind !== "counted"))
+    throw new Violation(`the search is incomplete: ${text}`);
   return new Set((data["requests"] as readonly { readonly token: string }[]).map(({ token }) => token));
 }
 
