@@ -83,6 +83,20 @@ describe("a secret that a leaver knows", () => {
     expect(await replace()).toEqual(["other/db", "secret/shop/db"]);
   });
 
+  it("is found although it had its path only while another secret was away", async () => {
+    const { site, token, replace } = await open();
+    for (const lines of [
+      ["kv move secret/shop/db secret/away", "kv put secret/shop/db password=second"],
+      ["kv move secret/shop/db other/db", "kv move secret/away secret/shop/db"],
+    ]) {
+      await site.session(...lines);
+      await site.pass(5);
+      await site.read("secret/data/shop/db", { token });
+      await site.pass(5);
+    }
+    expect(await replace()).toEqual(["other/db", "secret/shop/db"]);
+  });
+
   it.each([
     ["kv reference delete secret/app/db a b", ["secret/app/db", "secret/shop/db"]],
     ["kv reference delete secret/app/db a", ["secret/app/db", "secret/shop/db"]],

@@ -11,4 +11,4 @@ export {
 } from "./change-rows.ts";
 export { formerPaths, type LastMove, lastMove, lastMoveAt, movesSince } from "./later-moves.ts";
 export { recordMove } from "./move-rows.ts";
-export { SecretHistory, type Stay } from "./secret-history.ts";
+export { SecretHistory, type Stay, type Whereabouts } from "./secret-history.ts";

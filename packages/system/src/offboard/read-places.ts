@@ -1,6 +1,6 @@
 /** Finds the secrets that may have the values of past reads. `SecretHistory` follows moves, copies and promotions, and `Flows` references. */
 import { isOpen, type Namespace } from "@strongroom/core/common";
-import { MOVE_MARGIN_MS, SecretHistory } from "@strongroom/core/history";
+import { MOVE_MARGIN_MS, SecretHistory, type Whereabouts } from "@strongroom/core/history";
 import type { FlowEnd, PastRead } from "@strongroom/logical";
 import { Flows, type Reached } from "../access/flows.ts";
 import { followersOf } from "../access/followers.ts";
@@ -72,7 +72,7 @@ export async function readsByPresentPath(
   return found;
 }
 
-/** Returns those of the recorded paths from which a secret was moved or copied. */
+/** Returns those of the recorded paths from which a secret was moved or copied, or which have had a copy. */
 export async function pathsWithHistory(
   { services, tx, pacer }: Review,
   within: Namespace,
@@ -85,8 +85,10 @@ export async function pathsWithHistory(
     const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, recorded);
     if (!isOpen(namespace)) continue;
     const history = histories.getOrInsertComputed(namespace.id, () => new SecretHistory(services, tx, namespace));
-    const places = await history.placesOf(path, 0);
-    if (places.some((each) => each.path !== path && each.relation.kind !== "promotion")) found.add(recorded);
+    const hasLeft = (await history.pathsAfter(path)).length > 0;
+    // If no secret has left the path, each has replaced the one before, so the first leads to the relatives of all.
+    const isElsewhere = (each: Whereabouts): boolean => each.path !== path && each.relation.kind !== "promotion";
+    if (hasLeft || (await history.placesOf(path, 0)).some(isElsewhere)) found.add(recorded);
   }
   return found;
 }
