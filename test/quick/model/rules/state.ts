@@ -114,6 +114,8 @@ export interface Token extends Bound {
   readonly secretId?: SecretId | undefined;
   /** The owner of that secret ID at the login, or the token that has adopted this one since. */
   sponsor?: Token | undefined;
+  /** Those from before its first adoption. */
+  firstSponsors?: readonly Token[];
   /** A token that is logged out is refused, but its children and leases go on. */
   isLoggedOut?: true;
   /** True if it was created without `sudo`. */

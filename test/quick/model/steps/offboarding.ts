@@ -88,7 +88,7 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   purge(state, client);
   if (fate === "destroy") state.secretIds = state.secretIds.filter((each) => !made.includes(each));
   if (fate === "adopt") for (const each of made) each.owner = tokenIn(world, "operator");
-  if (fate === "adopt") for (const each of sponsored) each.sponsor = tokenIn(world, "operator");
+  if (fate === "adopt") for (const each of sponsored) adopt(each, tokenIn(world, "operator"));
   const secretIds = fate === "adopt" ? [] : made;
   const keepsRole = isRole && gated === "deletion";
   if (isRole && !keepsRole) deleteRole(world, client);
@@ -102,7 +102,7 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   else if (secretIds.some((each) => state.secretIds.includes(each)))
     tally.reached("a secret ID keeps the access from ending");
   // A namespace below can be sealed, and a login can have left a wrapping token.
-  else if (state.sealed.size + leftOver.length === 0)
+  else if (state.sealed.size + leftOver.length === 0 && !hasUnadoptedAccess(state, isLeavers))
     throw new Violation(`nothing is left, but the offboarding has not ended: ${report.problems.join("; ")}`);
 
   await judgeSecrets(world, { report, rotate, trashed, isLeavers });
@@ -120,6 +120,16 @@ async function send(world: World, client: string, { rotate, gated, fate, trashed
   if (result === undefined) throw new Violation(`the offboarding fails: ${text}`);
   if (trashed) await world.operate("update", `${world.place}sys/trash/restore/${trashed}`);
   return data as unknown as Report;
+}
+
+function adopt(token: Token, adopter: Token): void {
+  token.firstSponsors ??= sponsorsOf(token);
+  token.sponsor = adopter;
+}
+
+/** The adoption of a login leaves out the standing access that it has set up, which needs an adoption of its own. */
+function hasUnadoptedAccess({ standing, notices }: State, isLeavers: (token: Token) => boolean): boolean {
+  return [...standing.values(), notices].some((each) => each?.owner.firstSponsors?.some(isLeavers));
 }
 
 /** Returns the secret IDs that the leaver has made, also after a login with one of them. */
