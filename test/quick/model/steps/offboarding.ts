@@ -102,7 +102,7 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   else if (secretIds.some((each) => state.secretIds.includes(each)))
     tally.reached("a secret ID keeps the access from ending");
   // A namespace below can be sealed, and a login can have left a wrapping token.
-  else if (state.sealed.size + leftOver.length === 0 && !hasUnadoptedAccess(state, isLeavers))
+  else if (state.sealed.size + leftOver.length + countUnadopted(state, isLeavers) === 0)
     throw new Violation(`nothing is left, but the offboarding has not ended: ${report.problems.join("; ")}`);
 
   await judgeSecrets(world, { report, rotate, trashed, isLeavers });
@@ -128,8 +128,8 @@ function adopt(token: Token, adopter: Token): void {
 }
 
 /** The adoption of a login leaves out the standing access that it has set up, which needs an adoption of its own. */
-function hasUnadoptedAccess({ standing, notices }: State, isLeavers: (token: Token) => boolean): boolean {
-  return [...standing.values(), notices].some((each) => each?.owner.firstSponsors?.some(isLeavers));
+function countUnadopted({ standing, notices }: State, isLeavers: (token: Token) => boolean): number {
+  return [...standing.values(), notices].filter((each) => each?.owner.firstSponsors?.some(isLeavers)).length;
 }
 
 /** Returns the secret IDs that the leaver has made, also after a login with one of them. */
