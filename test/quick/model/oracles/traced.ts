@@ -26,8 +26,8 @@ async function readersOf(world: World, path: string): Promise<ReadonlySet<string
   const query = new Map(Object.entries({ path: [path], operations: ["read"], limit: ["10000"] }));
   const { result, data, text } = await world.ask("read", "sys/audit-search", { query });
   // Steps take 10 ms, so their refusals can be a flood, which is only counted. A refused request has got no value.
-  const gaps = data["gaps"] as readonly { readonly kind: string }[];
-  if (result === undefined || gaps.some(({ kind }) => kind !== "counted"))
+  const gaps = data["gaps"] as readonly { readonly message: string }[];
+  if (result === undefined || gaps.some(({ message }) => !message.startsWith("a flood of refused requests")))
     throw new Violation(`the search is incomplete: ${text}`);
   return new Set((data["requests"] as readonly { readonly token: string }[]).map(({ token }) => token));
 }

@@ -16,8 +16,11 @@ export async function writeSecret(world: World, key: string): Promise<void> {
   const change = { names: { path: key }, body };
   if (!isKept(world, key)) return void (await administer(world, "secret", change));
   // The officer's gate may cover reads, and only a reader can write a key that the server keeps in step with another value.
-  if ((await attempt(world, "secret", change)).result === undefined)
-    await world.operate("update", world.secret(key), body);
+  const { result, text } = await attempt(world, "secret", change);
+  if (result !== undefined) return;
+  if (!text.includes("only a client that may read the secret"))
+    throw new Violation(`the administrator cannot write a secret: ${text}`);
+  await world.operate("update", world.secret(key), body);
 }
 
 function isKept(world: World, key: string): boolean {
